@@ -48,13 +48,12 @@ internal static class CheckCases
     {
         foreach (string target in new[] { t.Grpc, t.Grpc + "/", t.Grpc + "/down", t.Grpc + "/unknown", t.Grpc + "/odd", t.Grpc + "/nope", t.Grpc + "/a/b", t.GrpcWithoutHealth, t.Http, t.Silent, t.Closing, t.Garbage, t.Refusing })
         {
-            // The first call to a gRPC server of this process compiles its code, which can take seconds on a busy machine.
-            bool responds = target.Split('/')[0] == t.Grpc || target == t.GrpcWithoutHealth;
-            TimeSpan timeout = TimeSpan.FromSeconds(responds ? 30 : 1);
+            TimeSpan timeout = target == t.Silent ? TimeSpan.FromSeconds(1) : Unreached;
             yield return new CheckCase($"grpc {target}", new() { Grpc = target, Interval = TimeSpan.FromSeconds(1), Timeout = timeout });
         }
 
-        yield return new CheckCase("grpc tls on plain", new() { Grpc = t.Grpc, GrpcUseTls = true, Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(1) });
+        yield return new CheckCase(
+            "grpc tls on plain", new() { Grpc = t.Grpc, GrpcUseTls = true, Interval = TimeSpan.FromSeconds(1), Timeout = Unreached });
     }
 
     private static IEnumerable<CheckCase> Scripts()
@@ -81,6 +80,9 @@ internal static class CheckCases
     }
 
     private static readonly TimeSpan Half = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>For a target that responds or refuses. A first call compiles its code, which can take seconds on a busy machine.</summary>
+    private static readonly TimeSpan Unreached = TimeSpan.FromSeconds(30);
 
     /// <summary>For a target that stalls after its first output, which must arrive in time also on a busy machine.</summary>
     public static readonly TimeSpan AfterFirstOutput = TimeSpan.FromSeconds(5);
