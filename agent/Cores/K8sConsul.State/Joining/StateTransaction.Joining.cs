@@ -43,10 +43,8 @@ internal sealed partial class StateTransaction
             IsInCatalog: Node(node) is not null,
             Check(node, CheckRecord.SerfHealthId)?.Status);
 
-        // The token that the leader has seen may have been deleted since.
-        bool isOwner = Get(Schema.Tokens, new(application.OwnerAccessorId)) is not null;
         return EnrolmentRule.Decide(
-            isOwner ? application : application with { OwnerAccessorId = string.Empty },
+            IsOfOwner(application) ? application : application with { OwnerAccessorId = string.Empty },
             Get(Schema.JoinTokens, new(application.JoinTokenId)),
             holder);
     }
@@ -63,6 +61,9 @@ internal sealed partial class StateTransaction
         JoinTokenRecord token = Get(Schema.JoinTokens, new(application.JoinTokenId))!;
         EnrolmentRecord? former = Get(Schema.Enrolments, new(application.Node));
         EnrolmentRecord? kept = verdict.Outcome == JoinOutcome.Renewed ? former : null;
+
+        // A machine that was a member for good does not become a transient one by joining again with a reusable token.
+        bool wasPermanent = kept is null ? IsOfOwner(application) : !kept.IsTransient;
         if (kept is null)
         {
             if (AclKind.Of(agentToken).StoreIn(this, agentToken) is { } refused)
@@ -73,8 +74,6 @@ internal sealed partial class StateTransaction
             EnrolmentDelete(application.Node, unchangedSince: 0);
         }
 
-        // A machine that was a member for good does not become a transient one by joining again with a reusable token.
-        bool wasPermanent = kept is { IsTransient: false } || (kept is null && application.OwnerAccessorId.Length > 0);
         Set(Schema.Enrolments, new EnrolmentRecord
         {
             Node = application.Node,
@@ -102,6 +101,9 @@ internal sealed partial class StateTransaction
             AclDelete(Schema.Tokens, enrolment.AccessorId);
         }
     }
+
+    /// <summary>The ACL token that the leader has seen may have been deleted since.</summary>
+    private bool IsOfOwner(JoinApplication application) => Get(Schema.Tokens, new(application.OwnerAccessorId)) is not null;
 
     /// <summary>Enrolments exist only from format version 12 on, so this makes no replica of an older release differ.</summary>
     private void NoteJoined(CheckRecord check)

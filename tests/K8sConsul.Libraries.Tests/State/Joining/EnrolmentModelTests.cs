@@ -30,6 +30,7 @@ public sealed class EnrolmentModelTests
     [SearchedData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(210266480)]
     public void A_name_has_one_holder_and_a_token_admits_no_more_than_it_says(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -42,6 +43,9 @@ public sealed class EnrolmentModelTests
             Assert.Equal(
                 _tokens.Values.Select(static token => (token.Id, token.Uses)).Order(),
                 _store.Now.JoinTokens().Tokens.Select(static token => (token.Id, token.Uses)).Order());
+            Assert.Equal(
+                _holders.Values.Select(static holder => (holder.Accessor, holder.IsTransient, holder.HasRun)).Order(),
+                _store.Now.Enrolments().Select(static one => (one.AccessorId, one.IsTransient, one.HasJoined)).Order());
         }
 
         var reader = new SnapshotReader();

@@ -201,6 +201,19 @@ public sealed class EnrolmentTests
     }
 
     [Fact]
+    public void A_deleted_ACL_token_makes_no_member_permanent()
+    {
+        _store.Add(Token("pool", uses: 0) with { Prefix = "a" });
+        _store.Join("pool", "a", "first run");
+        string accessor = _store.Now.Enrolment("a")!.AccessorId;
+        _store.Apply(new JoinDeleteCommand([], ["a"], 0));
+
+        Assert.Null(_store.Join(Application("pool", "a", "second run") with { OwnerAccessorId = accessor }));
+
+        Assert.True(_store.Now.Enrolment("a")!.IsTransient);
+    }
+
+    [Fact]
     public void A_sweep_spares_an_enrolment_that_has_changed_since_the_leader_looked()
     {
         _store.Add(Token("t", uses: 2));
