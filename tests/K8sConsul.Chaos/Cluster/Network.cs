@@ -120,6 +120,9 @@ internal sealed class Network : IAsyncDisposable
     public async Task RemoveAsync(int machine)
     {
         _machines.Remove(machine);
+
+        // The kernel keeps a namespace and its link until its last socket has timed out, and the next run needs the link's name.
+        await Command.TryAsync("ip", "link", "del", Link(machine));
         await Command.TryAsync("ip", "netns", "del", Space(machine));
     }
 
@@ -137,7 +140,7 @@ internal sealed class Network : IAsyncDisposable
     {
         _machines.Add(machine);
         string space = Space(machine);
-        string outside = Name("v" + machine);
+        string outside = Link(machine);
         await Command.RunAsync("ip", "netns", "add", space);
         await Command.RunAsync("ip", "link", "add", outside, "type", "veth", "peer", "name", "eth0", "netns", space);
         await Command.RunAsync("ip", "link", "set", outside, "master", _bridge, "up");
@@ -150,6 +153,8 @@ internal sealed class Network : IAsyncDisposable
         Command.RunAsync("ip", ["netns", "exec", Space(machine), "iptables", "-w", .. rule]);
 
     private static string Space(int machine) => Name("s" + machine);
+
+    private static string Link(int machine) => Name("v" + machine);
 
     /// <summary>Short, since interfaces have names of up to 15 characters; by process, so that runs do not meet.</summary>
     private static string Name(string part) => string.Create(CultureInfo.InvariantCulture, $"kc{Environment.ProcessId}{part}");
