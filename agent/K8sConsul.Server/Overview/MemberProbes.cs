@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using K8sConsul.Gossip;
+using K8sConsul.Server.Rpc;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Overview;
@@ -52,7 +53,7 @@ public static class MemberProbes
             return failure.SocketErrorCode switch
             {
                 SocketError.ConnectionRefused => Refused,
-                SocketError.HostUnreachable or SocketError.NetworkUnreachable or SocketError.HostDown => Unreachable,
+                SocketError error when SocketErrors.IsUnreachable(error) => Unreachable,
                 _ => null,
             };
         }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using K8sConsul.Contracts.Api;
 using K8sConsul.Contracts.Client;
+using K8sConsul.Server.Rpc;
 using K8sConsul.Timing;
 
 namespace K8sConsul.Server.Peering;
@@ -52,7 +53,7 @@ internal sealed class PeerServer(ConsulClient client, TimeProvider time)
         failure is not null && (failure is TimeoutException || IsConnectTimeout(failure.InnerException));
 
     private static bool IsUnreachable(ConsulException failure) =>
-        failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.HostUnreachable or SocketError.NetworkUnreachable };
+        failure.GetBaseException() is SocketException cause && SocketErrors.IsUnreachable(cause.SocketErrorCode);
 
     /// <returns>The error of a probe; null if the request has ended before any failed.</returns>
     private async Task<string?> WatchAsync(Task request, string secret)

@@ -114,8 +114,11 @@ public sealed class PeerLinksTests : IDisposable
         Assert.DoesNotContain(_accepted, static connection => connection.IsCompleted);
     }
 
-    [Fact]
-    public async Task A_probe_connects_again_after_a_timeout_and_ends_the_read_if_there_is_no_route()
+    [Theory]
+    [InlineData(SocketError.HostUnreachable, "no route to host")]
+    [InlineData(SocketError.NetworkUnreachable, "network is unreachable")]
+    [InlineData(SocketError.HostDown, "host is down")]
+    public async Task A_probe_connects_again_after_a_timeout_and_ends_the_read_if_the_host_is_unreachable(SocketError error, string reason)
     {
         int connections = 0;
         var options = new ConsulClientOptions
@@ -126,7 +129,7 @@ public sealed class PeerLinksTests : IDisposable
             {
                 1 => Task.FromResult<IPAddress[]>([IPAddress.Loopback]),
                 2 or 3 => throw new TimeoutException(),
-                _ => throw new SocketException((int)SocketError.HostUnreachable),
+                _ => throw new SocketException((int)error),
             },
         };
         using ConsulClient client = ConsulClient.TryCreate(options, out _)!;
@@ -136,7 +139,7 @@ public sealed class PeerLinksTests : IDisposable
         await _time.AdvanceWhenArmedAsync(PeerServer.ProbeInterval);
 
         ConsulException failure = await Assert.ThrowsAsync<ConsulException>(() => call.WaitAsync(Eventually.Timeout));
-        Assert.EndsWith("no route to host", failure.Message);
+        Assert.EndsWith(reason, failure.Message);
         Assert.Equal(4, connections);
     }
 
