@@ -184,29 +184,42 @@ public sealed class PoolSimulationTests
         Assert.True(late <= lateMax, $"{late} detections took more than 10 s, and at most {lateMax} may. {first.Replay}");
     }
 
+    /// <summary>With this seed, all gossip about the agent misses the leader, so nobody confirms the leader's own suspicion.</summary>
+    [Fact]
+    public void A_leader_that_gossip_misses_sees_the_agent_failed_after_the_longest_suspicion() =>
+        Assert.InRange(SecondsUntilDetection(probeMilliseconds: 1000, seed: 166805979, replay: string.Empty), 24, 35);
+
     /// <summary>In how many of 1,000 runs the leader takes more than ten seconds to see the agent failed.</summary>
     private static int CountLateDetections(int probeMilliseconds, ulong firstSeed, string replay)
     {
         List<double> seconds = [];
         for (ulong seed = firstSeed; seed < firstSeed + 1000; seed++)
         {
-            var pool = new SimulatedPool(seed);
-            pool.AddSettled(6, options => options with { Gossip = options.Gossip with { ProbeInterval = TimeSpan.FromMilliseconds(probeMilliseconds) } });
-            pool.RunFor(TimeSpan.FromSeconds(10) + new SeededRandom(seed).Next(TimeSpan.FromSeconds(5)));
-            (SimulatedNode server, SimulatedNode agent, SimulatedNode leader) = (pool.Nodes[0], pool.Nodes[1], pool.Nodes[2]);
-            TimeSpan died = pool.Now;
-            SimulatedPool.Kill(server);
-            SimulatedPool.Kill(agent);
-
-            Assert.True(
-                pool.RunUntil(died + TimeSpan.FromSeconds(30), () => leader.StatusOf(agent.Core.Name) == MemberStatus.Failed),
-                $"The agent is not seen failed in the run with seed {seed}. {replay}");
-            seconds.Add((pool.Now - died).TotalSeconds);
+            seconds.Add(SecondsUntilDetection(probeMilliseconds, seed, replay));
         }
 
         int late = seconds.Count(static time => time > 10);
         TestContext.Current.TestOutputHelper?.WriteLine($"median {seconds.Order().ElementAt(500):0.0} s, longest {seconds.Max():0.0} s, {late} over 10 s");
         return late;
+    }
+
+    private static double SecondsUntilDetection(int probeMilliseconds, ulong seed, string replay)
+    {
+        var probeInterval = TimeSpan.FromMilliseconds(probeMilliseconds);
+        var pool = new SimulatedPool(seed);
+        pool.AddSettled(6, options => options with { Gossip = options.Gossip with { ProbeInterval = probeInterval } });
+        pool.RunFor(TimeSpan.FromSeconds(10) + new SeededRandom(seed).Next(TimeSpan.FromSeconds(5)));
+        (SimulatedNode server, SimulatedNode agent, SimulatedNode leader) = (pool.Nodes[0], pool.Nodes[1], pool.Nodes[2]);
+        TimeSpan died = pool.Now;
+        SimulatedPool.Kill(server);
+        SimulatedPool.Kill(agent);
+
+        // Without any gossip, the leader probes the agent within two rounds of five probes, and then suspects it for 24 intervals.
+        // The rest is for the failed probes of the dead server, which slow the leader's later probes down.
+        Assert.True(
+            pool.RunUntil(died + (45 * probeInterval), () => leader.StatusOf(agent.Core.Name) == MemberStatus.Failed),
+            $"The agent is not seen failed in the run with seed {seed}. {replay}");
+        return (pool.Now - died).TotalSeconds;
     }
 
     [Theory]
