@@ -58,10 +58,8 @@ internal sealed class CaSigner(X509Certificate2 certificate, CaKey key, string c
         return copy.ExportCertificatePem();
     }
 
-    /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
     public string SignLeaf(LeafProfile leaf, DateTimeOffset now)
     {
-        leaf.Validate();
         SpiffeId id = leaf.Identity;
         X500DistinguishedName subject = Name(CaNames.OfLeaf(id, clusterId));
         var request = new CertificateRequest(subject, leaf.Key, HashAlgorithmName.SHA256)

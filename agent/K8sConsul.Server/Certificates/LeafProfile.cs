@@ -9,8 +9,11 @@ namespace K8sConsul.Server.Certificates;
 
 /// <summary>The contents of a leaf certificate.</summary>
 /// <param name="SigningRequest">A PKCS #10 request for <paramref name="Key"/>. Vault needs it, and takes only the key from it.</param>
+/// <exception cref="ApiRefusedException">No leaf can have this identity.</exception>
 internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, byte[] SigningRequest, TimeSpan Ttl)
 {
+    public SpiffeId Identity { get; init => field = RequireValid(value); } = RequireValid(Identity);
+
     public IReadOnlyList<string> DnsNames { get; init; } = [];
 
     public IReadOnlyList<IPAddress> Addresses { get; init; } = [];
@@ -28,11 +31,13 @@ internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, byte[] Sign
     }
 
     /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
-    public void Validate()
+    public static SpiffeId RequireValid(SpiffeId identity)
     {
-        if (!SpiffeId.TryParse(Identity.ToString(), out SpiffeId? parsed) || parsed != Identity)
+        if (!SpiffeId.TryParse(identity.ToString(), out SpiffeId? parsed) || parsed != identity)
         {
-            throw ApiRefusedException.Failed($"SPIFFE ID is not in the expected format: {GoText.Quote(Identity.ToString())}");
+            throw ApiRefusedException.Failed($"SPIFFE ID is not in the expected format: {GoText.Quote(identity.ToString())}");
         }
+
+        return identity;
     }
 }

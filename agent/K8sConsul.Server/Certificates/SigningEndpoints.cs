@@ -32,7 +32,10 @@ internal sealed class SigningEndpoints(
         }
 
         await manager.InitializeAsync(cancellationToken).ConfigureAwait(false);
+
+        // A request that cannot succeed must not reserve a serial number, which is a write.
         _ = signers.Of(states.Current);
+        LeafProfile.RequireValid(IdentityOf(states.Current, service));
         try
         {
             CheckLimits(states.Current.Settings, Interlocked.Increment(ref _running));
@@ -44,7 +47,7 @@ internal sealed class SigningEndpoints(
             CaState ca = states.In(state);
             var gateway = state.ConfigEntry(ConfigEntryKinds.IngressGateway, service).Entry as IngressGatewayEntry;
             IReadOnlyList<string> names = ingressNames.Of(gateway);
-            var id = SpiffeId.ForService(ca.TrustDomain, server.Options.Datacenter, service);
+            SpiffeId id = IdentityOf(ca, service);
             var leaf = new LeafProfile(id, key, request.Body.ToArray(), ca.Settings.LeafTtl) { DnsNames = names, Serial = serial };
             string pem = await signers.SignLeafAsync(ca, leaf, cancellationToken).ConfigureAwait(false);
             var version = new LeafVersion(CaStatus.IssuerOf(ca.ClusterId, ca.ActiveRoot), CaStatus.Digest(names));
@@ -90,6 +93,8 @@ internal sealed class SigningEndpoints(
             throw ApiRefusedException.BadRequest("the signing request is damaged, or not signed by its own key");
         }
     }
+
+    private SpiffeId IdentityOf(CaState ca, string service) => SpiffeId.ForService(ca.TrustDomain, server.Options.Datacenter, service);
 
     private void CheckLimits(CaSettings settings, int running)
     {

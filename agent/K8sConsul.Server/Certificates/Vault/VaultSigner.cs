@@ -20,7 +20,6 @@ internal sealed class VaultSigner(
 
     public async ValueTask<string> SignLeafAsync(LeafProfile leaf, CancellationToken cancellationToken)
     {
-        leaf.Validate();
         if (issuer?.VaultIssuerId is not { } issuerId)
         {
             throw ApiRefusedException.Failed("the CA has no intermediate in Vault yet; \"consul status\" shows why");

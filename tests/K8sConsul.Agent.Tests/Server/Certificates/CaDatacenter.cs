@@ -9,6 +9,7 @@ using K8sConsul.Gossip;
 using K8sConsul.Loops;
 using K8sConsul.Mesh;
 using K8sConsul.Metrics;
+using K8sConsul.Outcomes;
 using K8sConsul.Raft;
 using K8sConsul.Server.Authorization;
 using K8sConsul.Server.Certificates;
@@ -50,6 +51,7 @@ internal sealed class CaDatacenter : IDisposable
             Memory = MemoryBudget.OfProcess(TimeProvider.System),
             Loops = LoopOwner.Standalone(NullLogger.Instance, TimeProvider.System),
             Raft = new RaftHostOptions { Self = new ServerId("n1"), Raft = new RaftOptions() },
+            Jobs = Jobs,
             SignsForClients = true,
             Mesh = mesh ?? new MeshOptions { IsEnabled = true },
             Acl = new AclOptions { PrimaryDatacenter = primary is null ? string.Empty : "dc1", ReplicationToken = () => ReplicationToken },
@@ -74,6 +76,8 @@ internal sealed class CaDatacenter : IDisposable
     }
 
     public StoreLog Log { get; } = new();
+
+    public JobBoard Jobs { get; } = JobBoard.Unread();
 
     public CaModule Module { get; }
 
@@ -110,10 +114,10 @@ internal sealed class CaDatacenter : IDisposable
     /// <summary>For keys in the state, which sign without waiting.</summary>
     public string AgentCertificate() => AgentCertificateAsync().GetAwaiter().GetResult();
 
-    public Task<string> AgentCertificateAsync()
+    public Task<string> AgentCertificateAsync(string node = "n2")
     {
         var request = new CertificateSigningRequest(
-            "n2", _source.Datacenter, new PublicKey(_key), SigningRequest(), ["localhost"], [IPAddress.Loopback, IPAddress.IPv6Loopback]);
+            node, _source.Datacenter, new PublicKey(_key), SigningRequest(), ["localhost"], [IPAddress.Loopback, IPAddress.IPv6Loopback]);
         return Module.Signers.SignAgentAsync(State, request, CancellationToken.None).AsTask();
     }
 

@@ -1,4 +1,5 @@
 using K8sConsul.Api;
+using K8sConsul.Outcomes;
 using K8sConsul.Server.Certificates;
 using K8sConsul.State;
 using K8sConsul.State.Commands;
@@ -199,6 +200,23 @@ public sealed class CaLifecycleTests : IDisposable
         AgentCaRecord kept = Assert.Single(_dc1.State.Records.Keys);
         Assert.Equal((key.Id, key.Key), (kept.Id, kept.Key));
         Assert.True(_dc1.Admits(agent));
+    }
+
+    /// <summary>The name is short enough by itself, but each of its characters takes nine in a URI.</summary>
+    [Fact]
+    public async Task A_name_that_is_too_long_for_a_SPIFFE_ID_causes_no_write_and_no_failure_of_the_CA()
+    {
+        string name = new('日', 250);
+        await _dc1.LeafAsync();
+        int writes = _dc1.Log.Applied.Count;
+
+        ApiRefusedException ofService = await Assert.ThrowsAsync<ApiRefusedException>(() => _dc1.LeafAsync(name));
+        ApiRefusedException ofAgent = await Assert.ThrowsAsync<ApiRefusedException>(() => _dc1.AgentCertificateAsync(name));
+
+        Assert.StartsWith("SPIFFE ID is not in the expected format", ofService.Message, StringComparison.Ordinal);
+        Assert.StartsWith("SPIFFE ID is not in the expected format", ofAgent.Message, StringComparison.Ordinal);
+        Assert.Equal(writes, _dc1.Log.Applied.Count);
+        Assert.Contains(new JobTotals(JobKinds.CaSigning, Succeeded: 1, Failed: 0), _dc1.Jobs.Totals());
     }
 
     [Fact]
