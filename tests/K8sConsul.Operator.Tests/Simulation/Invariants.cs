@@ -69,7 +69,10 @@ internal sealed class Invariants(World world)
     public void CheckSpread()
     {
         // A cluster that is created with a bad template has no proven one.
-        _hasProvenTemplate |= world.Cluster.Status?.Phase == "Ready" && !world.Pods.Any(FailsLate);
+        // The status is still Ready just after its only server has been deleted.
+        _hasProvenTemplate |= world.Cluster.Status?.Phase == "Ready"
+            && world.ServerPods.Any(static pod => pod is { Works: true, Node.HasKubelet: true })
+            && !world.Pods.Any(FailsLate);
         bool isExcused = !_hasProvenTemplate || world.HadMistake;
         foreach (bool ofServers in (bool[])[true, false])
         {

@@ -55,6 +55,7 @@ public sealed class OperatorSimulationTests
     [CiTierData(9541136)]
     [CiTierData(39842485)]
     [CiTierData(189538436)]
+    [CiTierData(217547939)]
     public Task Every_change_reaches_the_healthy_nodes_and_no_invariant_breaks(int seed) => RunAsync(seed);
 
     [Fact]
