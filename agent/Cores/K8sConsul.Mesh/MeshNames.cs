@@ -17,6 +17,6 @@ public static class MeshNames
         && label.All(static c => char.IsAsciiLetterOrDigit(c) || c == '-');
 
     /// <summary>Underscores and a final dot are allowed, as resolvers allow them.</summary>
-    internal static bool IsHostName(string name) =>
+    public static bool IsHostName(string name) =>
         name.Length <= 254 && (name.EndsWith('.') ? name[..^1] : name).Replace('_', 'x').Split('.').All(IsDnsLabel);
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using K8sConsul.Api;
+using K8sConsul.Mesh;
 using K8sConsul.State.Records;
 using K8sConsul.Vault;
 
@@ -58,7 +59,7 @@ internal sealed class VaultSigner(
 
     /// <summary>Whatever the role allows, Vault signs only host names as RFC 1123 defines them. Our own checks accept more.</summary>
     private static bool IsHostName(string name) =>
-        name.Split('.').All(static label => !label.Contains('_', StringComparison.Ordinal) && label is not (['-', ..] or [.., '-']));
+        !name.Contains('_', StringComparison.Ordinal) && MeshNames.IsHostName(name is ['*', '.', .. var suffix] ? suffix : name);
 
     private static string Accept(X509Certificate2 signed, string? error) => error is null
         ? signed.ExportCertificatePem() + "\n"

@@ -52,11 +52,15 @@ public sealed class SealedVaultTests : IDisposable
         using var client = new VaultClient(new VaultOptions { Address = _address }, VaultCredentials.None, time);
         var issuer = new AgentCaRecord { Id = AgentCaRecord.VaultPrefix + "1" };
         var signer = new VaultSigner(client, CaSettings.ReadStored(Config), "a", root: string.Empty, issuer, time);
-        string[] names = ["*.ingress.consul", "*.ingress.dc_1.consul", "a-.example", "a.-b.example", "my-web.example"];
+        string[] names =
+        [
+            "*.ingress.consul", "*.ingress.dc_1.consul", "a-.example", "a.-b.example", "my-web.example",
+            "web..example", ".example", "web.example..", "web.example.", new string('a', 64) + ".example",
+        ];
 
         Task signing = signer.SignLeafAsync(LeafProfile.Probe("a.consul") with { DnsNames = names }, default).AsTask();
 
-        Assert.Equal("*.ingress.consul,my-web.example", (string?)JsonNode.Parse(await RefuseNextAsync())!["alt_names"]);
+        Assert.Equal("*.ingress.consul,my-web.example,web.example.", (string?)JsonNode.Parse(await RefuseNextAsync())!["alt_names"]);
         await Assert.ThrowsAsync<ApiRefusedException>(() => signing);
     }
 
