@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using K8sConsul.Contracts.Client;
@@ -14,8 +15,8 @@ internal sealed class FakeAgent : IAgent
 
     private readonly SemaphoreSlim _written = new(0);
 
-    /// <summary>Every write that was carried out.</summary>
-    public List<AgentWrite> Written { get; } = [];
+    /// <summary>Every write that was carried out. Tests read it while the reconciler writes.</summary>
+    public ImmutableList<AgentWrite> Written { get; private set; } = [];
 
     /// <summary>Says of a write why it fails; null: it does not.</summary>
     public Func<AgentWrite, string?> Fails { get; set; } = _ => null;
@@ -56,7 +57,7 @@ internal sealed class FakeAgent : IAgent
             throw new ConsulException(reason);
         }
 
-        Written.Add(write);
+        Written = Written.Add(write);
         switch (write)
         {
             case Register register:
