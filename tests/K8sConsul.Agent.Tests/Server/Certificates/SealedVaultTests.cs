@@ -56,6 +56,7 @@ public sealed class SealedVaultTests : IDisposable
         [
             "*.ingress.consul", "*.ingress.dc_1.consul", "a-.example", "a.-b.example", "my-web.example",
             "web..example", ".example", "web.example..", "web.example.", new string('a', 64) + ".example",
+            "*." + string.Concat(Enumerable.Repeat("a.", 125)) + "io",
         ];
 
         Task signing = signer.SignLeafAsync(LeafProfile.Probe("a.consul") with { DnsNames = names }, default).AsTask();
