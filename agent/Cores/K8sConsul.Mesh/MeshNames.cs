@@ -19,4 +19,7 @@ public static class MeshNames
     /// <summary>Underscores and a final dot are allowed, as resolvers allow them.</summary>
     public static bool IsHostName(string name) =>
         name.Length <= 254 && (name.EndsWith('.') ? name[..^1] : name).Replace('_', 'x').Split('.').All(IsDnsLabel);
+
+    /// <summary>A host name whose leftmost label may be a wildcard, as in <c>*.example.com</c>.</summary>
+    public static bool IsHostPattern(string name) => IsHostName(name is ['*', '.', .. var suffix] ? suffix : name);
 }

@@ -13,13 +13,13 @@ namespace K8sConsul.Server.Certificates;
 internal sealed record CertificateSigningRequest(
     string Node, string Datacenter, PublicKey Key, byte[] Encoded, IReadOnlyList<string> Names, IReadOnlyList<IPAddress> Addresses)
 {
+    /// <summary>The maximum length of a host name (RFC 1035).</summary>
+    public const int NameLengthMax = 253;
+
     private const int NodeLengthMax = 255;
 
     /// <summary>The maximum number of DNS names, and separately of IP addresses.</summary>
     private const int AlternativeNamesMax = 64;
-
-    /// <summary>The maximum length of a host name (RFC 1035).</summary>
-    private const int NameLengthMax = 253;
 
     /// <param name="datacenter">This server's datacenter.</param>
     /// <param name="domains">Consul's DNS domains, in which the servers of all datacenters have their names.</param>

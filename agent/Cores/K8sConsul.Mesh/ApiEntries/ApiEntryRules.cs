@@ -82,7 +82,7 @@ internal static class ApiEntryRules
             listeners.Select(static it => it.HostnameOrEmpty()), _ => $"two listeners on port {listeners.Key} have the same Hostname");
 
     private static string? Hostname(string name) => When(
-        name.EndsWith('.') || !MeshNames.IsHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name),
+        name.EndsWith('.') || !MeshNames.IsHostPattern(name),
         $"{Quote(name)} is not a host name; a wildcard can only be the leftmost label");
 
     private static string? Parents(IReadOnlyList<EntryReference> parents) =>

@@ -23,7 +23,7 @@ public readonly record struct OriginPattern(bool IsHttps, string Host, int Port)
         }
 
         string host = parts[0];
-        bool isHost = host == MeshNames.Wildcard || MeshNames.IsHostName(host is ['*', '.', .. var suffix] ? suffix : host);
+        bool isHost = host == MeshNames.Wildcard || MeshNames.IsHostPattern(host);
         return isHost && port > 0 ? new OriginPattern(isHttps, host, port) : null;
     }
 

@@ -59,9 +59,9 @@ internal sealed class VaultSigner(
 
     /// <summary>Whatever the role allows, Vault signs only host names as RFC 1123 defines them. Our own checks accept more.</summary>
     private static bool IsHostName(string name) =>
-        name.TrimEnd('.').Length <= 253
+        name.TrimEnd('.').Length <= CertificateSigningRequest.NameLengthMax
         && !name.Contains('_', StringComparison.Ordinal)
-        && MeshNames.IsHostName(name is ['*', '.', .. var suffix] ? suffix : name);
+        && MeshNames.IsHostPattern(name);
 
     private static string Accept(X509Certificate2 signed, string? error) => error is null
         ? signed.ExportCertificatePem() + "\n"
