@@ -15,7 +15,7 @@ public static class CaRpc
     /// <summary>Limits the size of certificates, which are sent in every handshake.</summary>
     private const int ServiceNameLengthMax = 512;
 
-    /// <exception cref="ApiRefusedException">No leaf can have this name. The texts are Consul's.</exception>
+    /// <exception cref="ApiRefusedException">No leaf can have this name. Where Consul refuses it too, the text is Consul's.</exception>
     public static void ValidateServiceName(string service)
     {
         if (service.Length == 0)
@@ -23,7 +23,13 @@ public static class CaRpc
             throw ApiRefusedException.Failed("URI must be either service or agent");
         }
 
-        if (service is "*" or "." or ".." or { Length: > ServiceNameLengthMax } || service.Any(static c => c == '/' || char.IsControl(c)))
+        if (service.Length > ServiceNameLengthMax)
+        {
+            throw ApiRefusedException.BadRequest(
+                $"the name is too long: it has {service.Length} characters, and may have {ServiceNameLengthMax}");
+        }
+
+        if (service is "*" or "." or ".." || service.Any(static c => c == '/' || char.IsControl(c)))
         {
             throw ApiRefusedException.Failed("SPIFFE ID is not in the expected format: invalid service name");
         }

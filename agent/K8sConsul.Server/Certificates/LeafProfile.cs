@@ -30,12 +30,21 @@ internal sealed record LeafProfile(SpiffeId Identity, PublicKey Key, byte[] Sign
         return new LeafProfile(id, request.PublicKey, request.CreateSigningRequest(), TimeSpan.FromMinutes(10));
     }
 
-    /// <exception cref="ApiRefusedException">The identity has no URI that verifiers would read back unchanged.</exception>
+    /// <exception cref="ApiRefusedException">
+    /// The identity has no URI that verifiers would read back unchanged. The status 400 tells the agent that the CA is not at fault.
+    /// </exception>
     public static SpiffeId RequireValid(SpiffeId identity)
     {
-        if (!SpiffeId.TryParse(identity.ToString(), out SpiffeId? parsed) || parsed != identity)
+        string uri = identity.ToString();
+        if (uri.Length > SpiffeId.LengthMax)
         {
-            throw ApiRefusedException.Failed($"SPIFFE ID is not in the expected format: {GoText.Quote(identity.ToString())}");
+            throw ApiRefusedException.BadRequest(
+                $"the name is too long: its SPIFFE ID has {uri.Length} characters when it is escaped, and may have {SpiffeId.LengthMax}");
+        }
+
+        if (!SpiffeId.TryParse(uri, out SpiffeId? parsed) || parsed != identity)
+        {
+            throw ApiRefusedException.BadRequest($"SPIFFE ID is not in the expected format: {GoText.Quote(uri)}");
         }
 
         return identity;

@@ -34,6 +34,14 @@ public sealed class MeshCertificatesTests(RpcAdvisoryTests.TlsServer server) : I
         Assert.Equal(200, await Agent.StatusAsync(token.Text("SecretID"), "GET agent/connect/ca/roots"));
     }
 
+    [Theory]
+    [InlineData("a", 512, 200)]
+    [InlineData("a", 513, 400)]
+    [InlineData("%C3%A9", 300, 200)]
+    [InlineData("%C3%A9", 400, 400)]
+    public async Task A_name_that_is_too_long_is_a_mistake_of_the_caller(string character, int count, int status) =>
+        Assert.Equal(status, await Agent.StatusAsync(AclHttp.Root, GetLeaf + string.Concat(Enumerable.Repeat(character, count))));
+
     [Fact]
     public async Task The_leaf_of_an_ingress_gateway_follows_its_hosts()
     {

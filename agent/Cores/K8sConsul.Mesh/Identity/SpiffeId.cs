@@ -18,10 +18,10 @@ public enum SpiffeKind
 /// <param name="Name">The service, or an agent's node; otherwise empty.</param>
 public sealed record SpiffeId(SpiffeKind Kind, string TrustDomain, string Datacenter, string Name)
 {
-    private const string Scheme = "spiffe://";
-
     /// <summary>The limit of the SPIFFE standard.</summary>
-    private const int LengthMax = 2048;
+    public const int LengthMax = 2048;
+
+    private const string Scheme = "spiffe://";
 
     private static readonly SearchValues<char> DomainCharacters =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");

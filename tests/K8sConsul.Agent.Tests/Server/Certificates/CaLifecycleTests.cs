@@ -213,8 +213,9 @@ public sealed class CaLifecycleTests : IDisposable
         ApiRefusedException ofService = await Assert.ThrowsAsync<ApiRefusedException>(() => _dc1.LeafAsync(name));
         ApiRefusedException ofAgent = await Assert.ThrowsAsync<ApiRefusedException>(() => _dc1.AgentCertificateAsync(name));
 
-        Assert.StartsWith("SPIFFE ID is not in the expected format", ofService.Message, StringComparison.Ordinal);
-        Assert.StartsWith("SPIFFE ID is not in the expected format", ofAgent.Message, StringComparison.Ordinal);
+        Assert.Equal((400, 400), (ofService.Status, ofAgent.Status));
+        Assert.StartsWith("the name is too long", ofService.Message, StringComparison.Ordinal);
+        Assert.StartsWith("the name is too long", ofAgent.Message, StringComparison.Ordinal);
         Assert.Equal(writes, _dc1.Log.Applied.Count);
         Assert.Contains(new JobTotals(JobKinds.CaSigning, Succeeded: 1, Failed: 0), _dc1.Jobs.Totals());
     }
