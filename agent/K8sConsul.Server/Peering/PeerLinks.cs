@@ -66,6 +66,29 @@ internal sealed class PeerLinks(ulong seed, TimeProvider time)
         throw failure;
     }
 
+    /// <summary>Repeats a call of <see cref="AskAsync"/> once if it takes too long. It then goes to another server.</summary>
+    /// <param name="timeout">For each attempt.</param>
+    /// <param name="ask">Must be safe to repeat.</param>
+    /// <exception cref="OperationCanceledException">The last attempt took too long, or the caller is gone.</exception>
+    public async Task<T> WithSecondServerAsync<T>(
+        PeeringRecord peer, TimeSpan timeout, Func<CancellationToken, ValueTask<T>> ask, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AttemptAsync().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && peer.PeerAddresses.Count > 1)
+        {
+            return await AttemptAsync().ConfigureAwait(false);
+        }
+
+        async Task<T> AttemptAsync()
+        {
+            using var deadline = new Deadline(timeout, time, cancellationToken);
+            return await ask(deadline.Token).ConfigureAwait(false);
+        }
+    }
+
     private Link LinkTo(PeeringRecord peer)
     {
         Link link = _links.GetOrAdd(peer.Name, _ => new Link(peer, new ServerOrder(seed), time));

@@ -5,7 +5,6 @@ using K8sConsul.Server.Modules;
 using K8sConsul.Server.Reports;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
-using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Peering;
@@ -13,8 +12,9 @@ namespace K8sConsul.Server.Peering;
 /// <summary>The leader duty that queries each peer at intervals, so that a report about the peerings waits for no peer.</summary>
 internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads, PeerLinks links, PeerExchange exchange)
 {
+    public static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The cluster that has used our token stores its side of the peering after we do, and refuses queries until then.</summary>
     private static readonly TimeSpan SettleDelay = TimeSpan.FromSeconds(1);
@@ -22,21 +22,20 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
     private readonly ILogger _logger = server.Loggers.CreateLogger<PeerMonitor>();
     private readonly ItemGuard _peers = new(server.Loggers.CreateLogger<PeerMonitor>(), "peering");
 
-    /// <summary>The error of the last query of each peer; null after a success.</summary>
-    private readonly ConcurrentDictionary<(string Id, string PeerId), string?> _errors = new();
+    private readonly ConcurrentDictionary<(string Id, string PeerId), PeerOutcome> _outcomes = new();
 
     public static bool CanBeQueried(PeeringRecord peering) => peering is { State: PeeringState.Active, PeerAddresses.Count: > 0 };
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        _errors.Clear();
+        _outcomes.Clear();
         while (true)
         {
             using var watches = new WatchSet();
             PeeringRecord[] peers = Read(watches);
-            foreach ((string, string) gone in _errors.Keys.Except(peers.Select(KeyOf)))
+            foreach ((string, string) gone in _outcomes.Keys.Except(peers.Select(KeyOf)))
             {
-                _errors.TryRemove(gone, out _);
+                _outcomes.TryRemove(gone, out _);
             }
 
             if (peers.Length > 0)
@@ -54,38 +53,34 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
     /// <returns>The services that the peer exports to this cluster; null if it cannot be queried.</returns>
     public async Task<List<string>?> QueryAsync(PeeringRecord peer, CancellationToken cancellationToken)
     {
-        string error;
         try
         {
-            using var deadline = new Deadline(QueryTimeout, server.Time, cancellationToken);
-            List<string> services = await reads.ServicesOfAsync(peer, deadline.Token).ConfigureAwait(false);
-            _errors[KeyOf(peer)] = null;
+            List<string> services = await links
+                .WithSecondServerAsync(peer, QueryTimeout, stop => reads.ServicesOfAsync(peer, stop), cancellationToken)
+                .ConfigureAwait(false);
+            Record(peer, PeerOutcome.Success);
             return services;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            error = "it did not respond in time";
+            // A peer that has never responded to this leader is not taken for a working one.
+            Finding failure = FailureOf(peer, PeerOutcome.TimeoutError);
+            Record(peer, _outcomes.GetValueOrDefault(KeyOf(peer))?.AfterTimeout(failure, server.Time) ?? new PeerOutcome(failure));
         }
         catch (ConsulException failure)
         {
-            error = failure.Message;
+            Record(peer, new PeerOutcome(FailureOf(peer, failure.Message)));
         }
         catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
         {
             _peers.Report(peer.Name, failure);
-            error = "the query failed; the leader's log has the details";
+            Record(peer, new PeerOutcome(FailureOf(peer, "the query failed; the leader's log has the details")));
         }
 
-        if (error != _errors.GetValueOrDefault(KeyOf(peer)))
-        {
-            LogFailing(peer.Name, error);
-        }
-
-        _errors[KeyOf(peer)] = error;
         return null;
     }
 
-    /// <returns>Null if the peer has responded to the last query, or has given no address.</returns>
+    /// <returns>Null if the peer responds to the queries, or has given no address.</returns>
     public Finding? FindingOf(PeeringRecord peering)
     {
         if (!CanBeQueried(peering))
@@ -93,12 +88,24 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
             return null;
         }
 
-        if (!_errors.TryGetValue(KeyOf(peering), out string? error))
+        if (!_outcomes.TryGetValue(KeyOf(peering), out PeerOutcome? outcome))
         {
             return new Finding(Finding.PeerUnchecked, peering.Name);
         }
 
-        return error is null ? null : new Finding(IsOneWay(peering) ? Finding.PeerOneWay : Finding.PeerFailing, peering.Name, error);
+        return outcome.Failure is { } failure && IsOneWay(peering) ? failure with { Kind = Finding.PeerOneWay } : outcome.Failure;
+    }
+
+    private static Finding FailureOf(PeeringRecord peer, string error) => new(Finding.PeerFailing, peer.Name, error);
+
+    private void Record(PeeringRecord peer, PeerOutcome outcome)
+    {
+        if (outcome.Failure is { } failure && failure != _outcomes.GetValueOrDefault(KeyOf(peer))?.Failure)
+        {
+            LogFailing(peer.Name, failure.Detail);
+        }
+
+        _outcomes[KeyOf(peer)] = outcome;
     }
 
     /// <summary>The peer's leader queries this cluster at the same interval, and may miss a round or two.</summary>

@@ -10,7 +10,6 @@ using K8sConsul.Server.Reports;
 using K8sConsul.State;
 using K8sConsul.State.Records;
 using K8sConsul.State.Watching;
-using K8sConsul.Timing;
 using Microsoft.Extensions.Logging;
 
 namespace K8sConsul.Server.Peering;
@@ -52,7 +51,7 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
 
     /// <returns>Null unless the exchanges with the peer fail, and a mesh gateway depends on them.</returns>
     public Finding? FindingOf(PeeringRecord peering) =>
-        _attempts.TryGetValue(peering.Name, out Attempt? last) && last.PeeringIndex == peering.ModifyIndex ? last.Warning : null;
+        _attempts.TryGetValue(peering.Name, out Attempt? last) && last.PeeringIndex == peering.ModifyIndex ? last.Outcome.Failure : null;
 
     /// <returns>The peers that can be asked. There are none while this cluster has no mesh.</returns>
     private (PeeringRecord[] Peers, TrustBundle Own) Read(WatchSet watches)
@@ -72,55 +71,63 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         }
 
         long started = server.Time.GetTimestamp();
-        Finding? error = await ExchangeAsync(peer, own, cancellationToken).ConfigureAwait(false);
+        PeerOutcome before = last?.Outcome ?? PeerOutcome.Success;
+        PeerOutcome outcome = await ExchangeAsync(peer, own, before, cancellationToken).ConfigureAwait(false);
 
         // The first attempt of a new peering may come before the peer has stored its side. Without a gateway, nothing depends on it.
-        bool warns = error is not null && last is not null && (own.HasMeshGateway || peer.PeerTrustDomain.Length > 0);
-        if (warns && error != last!.Warning)
+        bool matters = last is not null && (own.HasMeshGateway || peer.PeerTrustDomain.Length > 0);
+        if (!matters)
         {
-            LogFailed(peer.Name, error!.Detail);
+            outcome = outcome with { Failure = null };
         }
 
-        _attempts[peer.Name] = new Attempt(peer.ModifyIndex, own, started, warns ? error : null);
+        if (outcome.Failure is { } failure && failure != before.Failure)
+        {
+            LogFailed(peer.Name, failure.Detail);
+        }
+
+        _attempts[peer.Name] = new Attempt(peer.ModifyIndex, own, started, outcome);
     }
 
-    /// <returns>Why it failed, or null.</returns>
-    private async Task<Finding?> ExchangeAsync(PeeringRecord peer, TrustBundle own, CancellationToken cancellationToken)
+    private async Task<PeerOutcome> ExchangeAsync(
+        PeeringRecord peer, TrustBundle own, PeerOutcome before, CancellationToken cancellationToken)
     {
         try
         {
-            using var deadline = new Deadline(ExchangeTimeout, server.Time, cancellationToken);
             ConsulRequest<byte[]> request = PeeringApi
                 .ExchangeTrust(peer.SecretForPeer, MeshJson.Serialize(own with { PeerName = peer.Name }))
                 .WithResponseLimit(TrustRules.BundleBytesMax);
-            ConsulReply<byte[]> reply = await links.AskAsync(peer, request, TimeSpan.Zero, deadline.Token).ConfigureAwait(false);
+            ConsulReply<byte[]> reply = await links
+                .WithSecondServerAsync(peer, ExchangeTimeout, stop => links.AskAsync(peer, request, TimeSpan.Zero, stop), cancellationToken)
+                .ConfigureAwait(false);
             TrustBundle sent = MeshJson.Parse<TrustBundle>(reply.Value);
             await keeper.StoreAsync(server.LeaderLog, peer, sent, cancellationToken).ConfigureAwait(false);
-            return null;
+            return PeerOutcome.Success;
         }
         catch (ConsulException failure) when (failure.StatusCode == 404)
         {
-            return new Finding(Finding.PeerOutdated, peer.Name, "its release is older than 2.1, and supports only discovery");
+            return Failed(Finding.PeerOutdated, "its release is older than 2.1, and supports only discovery");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Finding(Finding.PeerUntrusted, peer.Name, "it did not respond in time");
+            return before.AfterTimeout(new Finding(Finding.PeerUntrusted, peer.Name, PeerOutcome.TimeoutError), server.Time);
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException or ApiRefusedException)
         {
-            return new Finding(Finding.PeerUntrusted, peer.Name, failure.Message);
+            return Failed(Finding.PeerUntrusted, failure.Message);
         }
         catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
         {
             _peers.Report(peer.Name, failure);
-            return new Finding(Finding.PeerUntrusted, peer.Name, "the exchange failed; the leader's log has the details");
+            return Failed(Finding.PeerUntrusted, "the exchange failed; the leader's log has the details");
         }
+
+        PeerOutcome Failed(string kind, string error) => new(new Finding(kind, peer.Name, error));
     }
 
     [LoggerMessage(1164, LogLevel.Warning, "cannot exchange roots with a peer, will retry: peer={Peer} error={Error}")]
     private partial void LogFailed(string peer, string error);
 
     /// <param name="At">A timestamp.</param>
-    /// <param name="Warning">The failure that has been logged, so that it is not logged again.</param>
-    private sealed record Attempt(ulong PeeringIndex, TrustBundle Own, long At, Finding? Warning);
+    private sealed record Attempt(ulong PeeringIndex, TrustBundle Own, long At, PeerOutcome Outcome);
 }

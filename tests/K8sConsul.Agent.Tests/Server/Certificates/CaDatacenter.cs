@@ -58,7 +58,7 @@ internal sealed class CaDatacenter : IDisposable
         };
         var formats = new FormatGate(Log.Store, (version, _) => new(ObstacleTo(version)));
         WritePath writes = new TestWritePath(Log.Store, Log) { Formats = formats }.Build();
-        var context = new ServerContext(
+        Context = new ServerContext(
             options,
             Log.Store,
             Log.NewReader(),
@@ -70,14 +70,16 @@ internal sealed class CaDatacenter : IDisposable
             TestClocks.Guard(time, [followers ?? time, followers ?? time]),
             NullLoggerFactory.Instance,
             new(_metrics));
-        _source = context.Source;
-        Module = new CaModule(context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default, () => Members);
+        _source = Context.Source;
+        Module = new CaModule(Context, (request, _, stop) => InvokeAsync(request, stop), static (_, _) => default, () => Members);
         _router = new ApiRouter(CaModule.Routes(new(Module, options.Routes)));
     }
 
     public StoreLog Log { get; } = new();
 
     public JobBoard Jobs { get; } = JobBoard.Unread();
+
+    public ServerContext Context { get; }
 
     public CaModule Module { get; }
 
