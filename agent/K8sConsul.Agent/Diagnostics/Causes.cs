@@ -69,7 +69,7 @@ internal static class Causes
         Companion, Outage, Isolation, ExpiredCertificate, OwnCertificate, BlockedDisk, FullMemory, NoDescriptors, DnsToken, ServiceToken,
         ReplacedService, SameDuplicate, StoppedProxy, Issuing, LostDatacenter, WrongClock,
         UnjoinedDatacenter, RefusedJoin, UnreachableNode, SameToken, SamePeer, MachineFault, GoneService, Partition, SameExpiry,
-        OtherCluster, PacketLoss, Restore,
+        OtherCluster, PacketLoss, Restore, StoppedGateway, NoMeshGateway,
     ];
 
     /// <param name="problems">In the order in which they are shown. An earlier one is preferred as a cause.</param>
@@ -409,6 +409,18 @@ internal static class Causes
         && Is(effect, Names(JobKinds.Upstream, JobKinds.Ejection))
         && effect.Error is ErrorKind.Refused or ErrorKind.Timeout
         && Covers([.. cause.FailingServices.Select(ServiceCheck.ServedBy)], effect.NeededServices);
+
+    /// <summary>A gateway is a service too, whose check fails when its process stops.</summary>
+    private static bool StoppedGateway(Problem cause, Problem effect) =>
+        cause is { Kind: FindingNames.Silent, Part: "gateways" }
+        && Is(effect, "service-down")
+        && Covers(cause.FailingServices, effect.FailingServices)
+        && Shares(cause.Nodes, effect.Nodes);
+
+    /// <summary>One mesh gateway is enough, so these end as soon as any that has stopped runs again.</summary>
+    private static bool NoMeshGateway(Problem cause, Problem effect) =>
+        cause is { Kind: FindingNames.Silent, HasMeshGateway: true }
+        && Is(effect, Finding.ExportWithoutGateway, Finding.LocalModeWithoutGateway, Finding.RemoteModeWithoutGateway);
 
     /// <summary>Two proxies of one service that fail at the same job with different errors do not explain each other.</summary>
     private static bool FailingService(Problem cause, Problem effect) =>

@@ -35,6 +35,9 @@ public sealed record Problem(string Kind, Severity Severity, string Symptom, str
     /// <summary>Whether all its nodes are servers.</summary>
     public bool IsOfServers { get; init; }
 
+    /// <summary>Whether it was seen at a mesh gateway, among others or alone.</summary>
+    public bool HasMeshGateway { get; init; }
+
     /// <summary>Whether services are down only because gossip has lost the agents of all their nodes.</summary>
     public bool IsOfFailedAgents { get; init; }
 

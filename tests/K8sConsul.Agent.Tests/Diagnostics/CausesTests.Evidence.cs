@@ -119,6 +119,37 @@ public sealed partial class CausesTests
     }
 
     [Theory]
+    [InlineData("mesh-gateway", "a", Finding.ExportWithoutGateway, "east", "silent(export-without-gateway service-down)")]
+    [InlineData("mesh-gateway", "a", Finding.LocalModeWithoutGateway, "web", "silent(local-mode-without-gateway service-down)")]
+    [InlineData("mesh-gateway", "b", Finding.ExportWithoutGateway, "east", "silent(export-without-gateway) service-down")]
+    [InlineData("api-gateway", "a", Finding.EntryWithoutGateway, "api-gateway/edge", "silent(service-down entry-without-gateway)")]
+    [InlineData("api-gateway", "a", Finding.EntryWithoutGateway, "api-gateway/other", "silent(service-down) entry-without-gateway")]
+    [InlineData("api-gateway", "a", Finding.ExportWithoutGateway, "east", "export-without-gateway silent(service-down)")]
+    public void A_stopped_gateway_explains_its_check_and_what_needs_it(
+        string kind, string checkedNode, string need, string subject, string expected)
+    {
+        PartFinding silent = Parse("silent@a/edge");
+        silent = silent with { Area = "gateways", Cases = [silent.Cases[0] with { Part = kind }] };
+        var leader = new OverviewServer
+        {
+            Name = "s1",
+            Role = "leader",
+            IsVoter = true,
+            Memory = new(LimitBytes: 200, DataBytes: 0, DataBytesMax: 100, RefusedWrites: 0, LastRefusal: null),
+            Gateways = new FeatureReport(0, [new Finding(need, subject)]),
+        };
+        Observations seen = Seen("") with
+        {
+            LeaderFindings = new(new() { Findings = [silent] }),
+            Cluster = new(new ClusterOverview { Servers = [leader] }),
+            Services = new(new CatalogOverview([new ServiceTotals("edge", Instances: 1, Critical: 1)], [])),
+            CriticalChecks = new([new() { Node = checkedNode, ServiceName = "edge", Type = "tcp" }]),
+        };
+
+        Assert.Equal(expected, Shape(seen));
+    }
+
+    [Theory]
     [InlineData("db-v2: no such service", "A service-router, service-splitter or service-resolver sends the calls for db to db-v2.")]
     [InlineData("db-v2: not visible to the token", "calls for db to db-v2. Check that db-v2 is registered")]
     [InlineData("db: not visible to the token", "check the upstream's name too")]

@@ -20,11 +20,16 @@ internal static class GatewayCheck
         [
             .. report.Value.Findings
                 .GroupBy(static found => found.Kind, static found => found.Subject, StringComparer.Ordinal)
-                .Select(static kind => Describe(kind.Key, Phrases.List([.. kind]))),
+                .Select(static kind => Describe(kind.Key, Phrases.List([.. kind])) with { NeededServices = GatewaysOf(kind) }),
         ];
         string summary = report.Value.Count == 0 && problems.Length == 0 ? "none needed" : $"{Phrases.Number(report.Value.Count)} healthy";
         return new PartStatus(summary, problems, Gap: null);
     }
+
+    /// <summary>A gateway has the name of its config entry, which the finding names as <c>KIND/NAME</c>.</summary>
+    private static string[] GatewaysOf(IGrouping<string, string> subjects) => subjects.Key == Finding.EntryWithoutGateway
+        ? [.. subjects.Select(static entry => entry.Split('/', 2)[^1])]
+        : [];
 
     /// <remarks>Config entries are the same in all datacenters, so one that may be meant for another datacenter is only a notice.</remarks>
     private static Problem Describe(string kind, string subjects) => kind switch

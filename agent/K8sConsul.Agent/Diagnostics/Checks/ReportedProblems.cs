@@ -1,6 +1,7 @@
 using K8sConsul.Agent.Configuration.Definitions;
 using K8sConsul.Agent.Diagnostics.Observing;
 using K8sConsul.Contracts.Model;
+using K8sConsul.Mesh;
 using K8sConsul.Outcomes;
 
 namespace K8sConsul.Agent.Diagnostics.Checks;
@@ -138,6 +139,7 @@ internal static class ReportedProblems
                 HasOwnError = same[0].Error.Length > 0,
                 Nodes = Array.ConvertAll(same, static found => found.Node),
                 IsOfServers = Array.TrueForAll(same, static found => found.Part == PartReport.Server),
+                HasMeshGateway = Array.Exists(same, static found => found.Part == ServiceKinds.MeshGateway),
                 Seconds = same.Max(static found => found.Seconds),
                 FailingServices = [.. same.Select(found => FailingServiceOf(finding.Name, found)).OfType<string>()],
                 NeededServices = [.. same.Select(found => NeededServiceOf(finding.Name, found)).OfType<string>()],
