@@ -16,6 +16,11 @@ internal sealed partial class InstanceJudge
     /// <summary>A difference between two rates that chance explains.</summary>
     private const double RateTolerance = 0.05;
 
+    private const string CannotKeepUp = "the other instances cannot keep up without it";
+
+    /// <summary>Two hangs that are further apart have separate causes.</summary>
+    private static readonly TimeSpan _hangMovesWithin = TimeSpan.FromSeconds(15);
+
     private static readonly TimeSpan _suspensionMin = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan _suspensionMax = TimeSpan.FromMinutes(5);
 
@@ -47,9 +52,30 @@ internal sealed partial class InstanceJudge
             && _queues.Add(response.Age, now)
             && Array.Exists(_backends, backend => backend.Record.IsEjected(now) || backend.Record.Share < 1))
         {
-            Suspend("the other instances cannot keep up without it", now);
+            Suspend(CannotKeepUp, now);
         }
     }
+
+    /// <summary>
+    /// A queue that is longer than its callers wait looks like a hang. But it drains once its instance is ejected, and then grows at
+    /// the instance that gets those calls. Without a suspension, the instances would take turns at being ejected for ever.
+    /// </summary>
+    private void WatchHangs(InstanceRecord hanging, TimeSpan now)
+    {
+        if (!policy.IsAutomatic || CountEjected(now) == 0)
+        {
+            return;
+        }
+
+        hanging.HungUnderLoadAt = now;
+        if (Array.Exists(_backends, backend => HasJustDrained(backend.Record, now)))
+        {
+            Suspend(CannotKeepUp, now);
+        }
+    }
+
+    private static bool HasJustDrained(InstanceRecord record, TimeSpan now) =>
+        now - record.HungUnderLoadAt < _hangMovesWithin && record.LastResponse.At > record.HungUnderLoadAt && record.Silence is null;
 
     /// <summary>Whether even the best instance in service now fails more calls than the cluster would with all of them.</summary>
     private bool DoEjectionsHarm(TimeSpan now)

@@ -184,6 +184,7 @@ internal sealed partial class InstanceJudge(OutlierPolicy policy, Random random)
         else if (record.Silence!.Counted >= FailuresMax && now - record.Silence.Since >= _silenceMin)
         {
             record.Cause = HangCause;
+            WatchHangs(record, now);
             Convict(backend, isSilent: true, now);
         }
         else if (policy.FailuresMax is null && counted is { } call && IsDropped(call, record, witness, now))

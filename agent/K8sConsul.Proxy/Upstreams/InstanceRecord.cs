@@ -29,6 +29,9 @@ internal sealed class InstanceRecord
 
     public TimeSpan AbandonedAt { get; set; } = _never;
 
+    /// <summary>When it was last found to hang while it also got the calls of an ejected sibling.</summary>
+    public TimeSpan HungUnderLoadAt { get; set; } = _never;
+
     /// <summary>The time and the latency of its last response, as far as responses have been noted.</summary>
     public (TimeSpan At, TimeSpan Latency) LastResponse { get; set; } = (_never, TimeSpan.Zero);
 

@@ -11,6 +11,15 @@ public sealed class BalancingTests
     private const double Onset = 5;
     private const double Settled = Onset + 10;
 
+    /// <summary>The share of all calls that may fail beyond those that fail without ejection.</summary>
+    private const double Tolerance = 0.05;
+
+    /// <summary>
+    /// Only an ejection shows that the others have no room, and the queues that it leaves drain slowly near the capacity. The pauses
+    /// between such attempts grow, but three of them fall into a run.
+    /// </summary>
+    private const double ToleranceWithQueues = 0.15;
+
     private static readonly string[] _policies = [RoundRobin, "random", "least_request", PeakEwma];
 
     private static readonly Scenario _afterBrokenPage = new(3, Broken(0)) { BrokenPage = 1, BrokenPageUntil = Onset };
@@ -150,15 +159,37 @@ public sealed class BalancingTests
     [CiTier]
     public void Nor_is_any_of_many_more() => Assert.All(Enumerable.Range(2, 200), Compare);
 
-    /// <remarks>Close to the capacity, the other policies lose calls by the bursts that their random choices cause.</remarks>
+    /// <summary>Without a suspension, each of these seeds loses a further fifth of its calls, long after its faults have ended.</summary>
+    [Theory]
+    [InlineData(27781954)]
+    [InlineData(1003954)]
+    [InlineData(1000396)]
+    public void Overloaded_instances_do_not_take_turns_at_being_ejected(int seed) =>
+        Compare(Scenario.Generate(new Random(seed)), seed, Tolerance);
+
+    [Fact]
+    public void Instances_that_hang_together_and_do_not_recover_are_not_taken_for_an_overload()
+    {
+        var scenario = new Scenario(10, [.. Enumerable.Range(0, 6).Select(index => Hanging(index))]);
+
+        Assert.InRange(new BalancingRun(scenario, RoundRobin, seed: 1).Play().FailedShare(Settled), 0, 0.1);
+    }
+
     private static void Compare(int seed)
     {
         Scenario scenario = Scenario.Generate(new Random(seed));
+        Compare(scenario, seed, scenario is { Overload: Overload.Queues, Capacity: < 2 } ? ToleranceWithQueues : Tolerance);
+    }
+
+    /// <remarks>Close to the capacity, the other policies lose calls by the bursts that their random choices cause.</remarks>
+    private static void Compare(Scenario scenario, int seed, double tolerance)
+    {
         double plain = new BalancingRun(scenario, policy: null, seed).Play().FailedShare();
         foreach (string policy in scenario.Capacity >= 4 ? _policies : [RoundRobin])
         {
             double failed = new BalancingRun(scenario, policy, seed).Play().FailedShare();
-            Assert.True(failed <= plain + 0.05, $"With the seed {seed}, {policy} fails {failed:P1} instead of {plain:P1}:\n{scenario}");
+            Assert.True(
+                failed <= plain + tolerance, $"With the seed {seed}, {policy} fails {failed:P1} instead of {plain:P1}:\n{scenario}");
         }
     }
 
