@@ -88,7 +88,9 @@ internal sealed partial class InstanceJudge
 
         double ofOthers = (_backends.Length - ejected.Length) * ejected.Max(static it => it.Record.Ejection!.SiblingRate);
         double expected = (ofOthers + ejected.Sum(static it => it.Record.Counts.DeliveryRate)) / _backends.Length;
-        return actual < expected - RateTolerance;
+
+        // If the others were already failing all calls at the ejection, nothing else would show that it keeps them overloaded.
+        return actual < expected - RateTolerance || actual < RateTolerance;
     }
 
     /// <summary>Each attempt to eject again may overload the others again, so a suspension that recurs lasts longer.</summary>

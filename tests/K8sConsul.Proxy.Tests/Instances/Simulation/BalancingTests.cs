@@ -15,8 +15,8 @@ public sealed class BalancingTests
     private const double Tolerance = 0.05;
 
     /// <summary>
-    /// Only an ejection shows that the others have no room, and the queues that it leaves drain slowly near the capacity. The pauses
-    /// between such attempts grow, but three of them fall into a run.
+    /// Only an ejection shows that the others have no room, and the queues that it leaves drain slowly near the capacity. Three such
+    /// attempts fall into a run. One instance that keeps up can also hide the overload of the others.
     /// </summary>
     private const double ToleranceWithQueues = 0.15;
 
@@ -168,6 +168,23 @@ public sealed class BalancingTests
         Compare(Scenario.Generate(new Random(seed)), seed, Tolerance);
 
     [Fact]
+    public void An_ejection_ends_if_the_other_instances_answer_nothing()
+    {
+        var overloaded = new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: 43);
+        var scenario = new Scenario(2, Broken(0) with { From = 11 }, overloaded)
+        {
+            Seconds = 180,
+            CallsPerSecond = 10,
+            Capacity = 1.5,
+            Overload = Overload.Queues,
+            Pages = 20,
+            BrokenPage = 0.3,
+        };
+
+        Compare(scenario, seed: 1032822, ToleranceWithQueues);
+    }
+
+    [Fact]
     public void Instances_that_hang_together_and_do_not_recover_are_not_taken_for_an_overload()
     {
         var scenario = new Scenario(10, [.. Enumerable.Range(0, 6).Select(index => Hanging(index))]);
@@ -181,17 +198,23 @@ public sealed class BalancingTests
         Compare(scenario, seed, scenario is { Overload: Overload.Queues, Capacity: < 2 } ? ToleranceWithQueues : Tolerance);
     }
 
-    /// <remarks>Close to the capacity, the other policies lose calls by the bursts that their random choices cause.</remarks>
     private static void Compare(Scenario scenario, int seed, double tolerance)
     {
         double plain = new BalancingRun(scenario, policy: null, seed).Play().FailedShare();
-        foreach (string policy in scenario.Capacity >= 4 ? _policies : [RoundRobin])
+        foreach (string policy in HasRoomForUnevenShares(scenario) ? _policies : [RoundRobin])
         {
             double failed = new BalancingRun(scenario, policy, seed).Play().FailedShare();
             Assert.True(
                 failed <= plain + tolerance, $"With the seed {seed}, {policy} fails {failed:P1} instead of {plain:P1}:\n{scenario}");
         }
     }
+
+    /// <summary>
+    /// Close to the capacity, the other policies lose calls by the bursts that their random choices cause. They also give a quick instance
+    /// up to twice its even share, which exceeds a rate limit that round robin just keeps.
+    /// </summary>
+    private static bool HasRoomForUnevenShares(Scenario scenario) => scenario.Capacity >= 4
+        && !Array.Exists(scenario.Faults, fault => fault.Kind == FaultKind.RateLimited && fault.Share * scenario.Instances is >= 1 and < 2);
 
     private static Fault Broken(int instance, double share = 1) => new(instance, FaultKind.Broken, share, Onset);
 
