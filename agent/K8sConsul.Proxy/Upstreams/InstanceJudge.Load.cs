@@ -88,15 +88,22 @@ internal sealed partial class InstanceJudge
 
         double ofOthers = (_backends.Length - ejected.Length) * ejected.Max(static it => it.Record.Ejection!.SiblingRate);
         double expected = (ofOthers + ejected.Sum(static it => it.Record.Counts.DeliveryRate)) / _backends.Length;
-
-        // If the others were already failing all calls at the ejection, nothing else would show that it keeps them overloaded.
-        return actual < expected - RateTolerance || actual < RateTolerance;
+        return actual < expected - RateTolerance || (actual < RateTolerance && MayStillBeOverloaded(now));
     }
+
+    /// <summary>
+    /// Instances that answered nothing at an ejection cannot get worse. Long polls look the same, so there must have been an overload,
+    /// and an instance in service must have responded before.
+    /// </summary>
+    private bool MayStillBeOverloaded(TimeSpan now) => WasRecentlyOverloaded(now)
+        && Array.Exists(_backends, backend => !backend.Record.IsEjected(now) && now - backend.Record.LastResponse.At < _suspensionMax);
+
+    private bool WasRecentlyOverloaded(TimeSpan now) => now - _suspendedUntil < _suspensionMax;
 
     /// <summary>Each attempt to eject again may overload the others again, so a suspension that recurs lasts longer.</summary>
     private void Suspend(string reason, TimeSpan now)
     {
-        bool isRepeated = now - _suspendedUntil < _suspensionMax;
+        bool isRepeated = WasRecentlyOverloaded(now);
         _suspension = isRepeated ? TimeSpan.FromTicks(Math.Min(4 * _suspension.Ticks, _suspensionMax.Ticks)) : _suspensionMin;
         _suspendedUntil = now + _suspension;
         IsOverloaded = true;

@@ -168,7 +168,7 @@ public sealed class BalancingTests
         Compare(Scenario.Generate(new Random(seed)), seed, Tolerance);
 
     [Fact]
-    public void An_ejection_ends_if_the_other_instances_answer_nothing()
+    public void After_an_overload_an_ejection_ends_if_the_other_instances_answer_nothing()
     {
         var overloaded = new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: 43);
         var scenario = new Scenario(2, Broken(0) with { From = 11 }, overloaded)
@@ -182,6 +182,16 @@ public sealed class BalancingTests
         };
 
         Compare(scenario, seed: 1032822, ToleranceWithQueues);
+    }
+
+    /// <summary>If no instance has ever responded, one that hangs looks like one that gets only long polls.</summary>
+    [Fact]
+    public void A_broken_instance_stays_out_while_its_sibling_holds_long_polls()
+    {
+        var scenario = new Scenario(2, Broken(0) with { From = 0 }, Hanging(1) with { From = 0 });
+        BalancingRun run = new BalancingRun(scenario, RoundRobin, seed: 1).Play();
+
+        Assert.InRange(run.ShareOf(0, from: Settled + 10), 0, 0.02);
     }
 
     [Fact]
