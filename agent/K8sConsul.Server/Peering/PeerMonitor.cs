@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using K8sConsul.Api;
 using K8sConsul.Contracts.Client;
 using K8sConsul.Loops;
 using K8sConsul.Server.Modules;
@@ -58,23 +59,21 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
             List<string> services = await links
                 .WithSecondServerAsync(peer, QueryTimeout, stop => reads.ServicesOfAsync(peer, stop), cancellationToken)
                 .ConfigureAwait(false);
-            Record(peer, PeerOutcome.Success);
+            _outcomes[KeyOf(peer)] = PeerOutcome.Success;
             return services;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException timeout) when (!cancellationToken.IsCancellationRequested)
         {
-            // A peer that has never responded to this leader is not taken for a working one.
-            Finding failure = FailureOf(peer, PeerOutcome.TimeoutError);
-            Record(peer, _outcomes.GetValueOrDefault(KeyOf(peer))?.AfterTimeout(failure, server.Time) ?? new PeerOutcome(failure));
+            RecordError(peer, timeout, PeerOutcome.TimeoutError);
         }
-        catch (ConsulException failure)
+        catch (Exception failure) when (failure is ConsulException or ApiRefusedException)
         {
-            Record(peer, new PeerOutcome(FailureOf(peer, failure.Message)));
+            RecordError(peer, failure, failure.Message);
         }
         catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
         {
             _peers.Report(peer.Name, failure);
-            Record(peer, new PeerOutcome(FailureOf(peer, "the query failed; the leader's log has the details")));
+            RecordError(peer, failure, "the query failed; the leader's log has the details");
         }
 
         return null;
@@ -96,13 +95,15 @@ internal sealed partial class PeerMonitor(ServerContext server, PeerReads reads,
         return outcome.Failure is { } failure && IsOneWay(peering) ? failure with { Kind = Finding.PeerOneWay } : outcome.Failure;
     }
 
-    private static Finding FailureOf(PeeringRecord peer, string error) => new(Finding.PeerFailing, peer.Name, error);
-
-    private void Record(PeeringRecord peer, PeerOutcome outcome)
+    /// <remarks>A peer that has never responded to this leader is not taken for a working one, so its first error counts.</remarks>
+    private void RecordError(PeeringRecord peer, Exception error, string detail)
     {
-        if (outcome.Failure is { } failure && failure != _outcomes.GetValueOrDefault(KeyOf(peer))?.Failure)
+        var failure = new Finding(Finding.PeerFailing, peer.Name, detail);
+        PeerOutcome? before = _outcomes.GetValueOrDefault(KeyOf(peer));
+        PeerOutcome outcome = before?.After(error, failure, server.Time) ?? new PeerOutcome(failure);
+        if (outcome.Failure != before?.Failure)
         {
-            LogFailing(peer.Name, failure.Detail);
+            LogFailing(peer.Name, detail);
         }
 
         _outcomes[KeyOf(peer)] = outcome;

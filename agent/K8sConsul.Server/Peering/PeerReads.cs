@@ -71,14 +71,15 @@ internal sealed class PeerReads(StateReader reader, PeerLinks links, ReadLimits 
     }
 
     /// <summary>The names of the services that a peer exports to this cluster.</summary>
-    /// <exception cref="ConsulException">It does not answer, or refuses.</exception>
+    /// <exception cref="ConsulException">It does not answer.</exception>
+    /// <exception cref="ApiRefusedException">The peer has responded with an error.</exception>
     public async ValueTask<List<string>> ServicesOfAsync(PeeringRecord peer, CancellationToken cancellationToken)
     {
         ConsulReply<PeerAnswer> reply = await links.AskAsync(
             peer, PeeringApi.Read(AllServices[Prefix.Length..], [], peer.SecretForPeer), TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
         return reply.Value.Status == 200
             ? [.. Names(reply.Value.Body.Span).Keys.Order(StringComparer.Ordinal)]
-            : throw new ConsulException(TextOf(reply.Value));
+            : throw new ApiRefusedException(reply.Value.Status, TextOf(reply.Value));
     }
 
     /// <summary>An unknown peer has no services. A blocking query waits for the peering.</summary>

@@ -106,23 +106,24 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         }
         catch (ConsulException failure) when (failure.StatusCode == 404)
         {
-            return Failed(Finding.PeerOutdated, "its release is older than 2.1, and supports only discovery");
+            return Failed(failure, Finding.PeerOutdated, "its release is older than 2.1, and supports only discovery");
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException timeout) when (!cancellationToken.IsCancellationRequested)
         {
-            return before.AfterTimeout(new Finding(Finding.PeerUntrusted, peer.Name, PeerOutcome.TimeoutError), server.Time);
+            return Failed(timeout, Finding.PeerUntrusted, PeerOutcome.TimeoutError);
         }
         catch (Exception failure) when (failure is ConsulException or MeshFormatException or ApiRefusedException)
         {
-            return Failed(Finding.PeerUntrusted, failure.Message);
+            return Failed(failure, Finding.PeerUntrusted, failure.Message);
         }
         catch (Exception failure) when (_peers.Confines(failure, cancellationToken))
         {
             _peers.Report(peer.Name, failure);
-            return Failed(Finding.PeerUntrusted, "the exchange failed; the leader's log has the details");
+            return Failed(failure, Finding.PeerUntrusted, "the exchange failed; the leader's log has the details");
         }
 
-        PeerOutcome Failed(string kind, string error) => new(new Finding(kind, peer.Name, error));
+        PeerOutcome Failed(Exception error, string kind, string detail) =>
+            before.After(error, new Finding(kind, peer.Name, detail), server.Time);
     }
 
     [LoggerMessage(1164, LogLevel.Warning, "cannot exchange roots with a peer, will retry: peer={Peer} error={Error}")]

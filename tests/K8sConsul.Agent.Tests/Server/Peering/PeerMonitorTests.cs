@@ -72,6 +72,16 @@ public sealed class PeerMonitorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_server_error_is_a_failure_only_if_the_next_round_has_one_too()
+    {
+        await QueryAsync(200);
+
+        Assert.Null(await QueryAsync(500));
+        _time.Advance(PeerOutcome.Grace);
+        Assert.Equal(Finding.PeerFailing, (await QueryAsync(500))?.Kind);
+    }
+
+    [Fact]
     public async Task A_further_query_within_the_grace_is_no_second_round()
     {
         await QueryAsync(200);
@@ -96,11 +106,12 @@ public sealed class PeerMonitorTests : IDisposable
     public void A_peer_of_an_old_release_gets_the_same_grace()
     {
         var outdated = new Finding(Finding.PeerOutdated, "east");
+        var timeout = new OperationCanceledException();
 
-        PeerOutcome outcome = new PeerOutcome(outdated).AfterTimeout(_silence, _time);
+        PeerOutcome outcome = new PeerOutcome(outdated).After(timeout, _silence, _time);
         _time.Advance(PeerOutcome.Grace);
 
-        Assert.Equal((outdated, _silence), (outcome.Failure, outcome.AfterTimeout(_silence, _time).Failure));
+        Assert.Equal((outdated, _silence), (outcome.Failure, outcome.After(timeout, _silence, _time).Failure));
     }
 
     private async Task<Finding?> QueryAsync(int status)
