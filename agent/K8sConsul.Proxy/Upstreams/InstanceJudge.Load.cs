@@ -92,10 +92,11 @@ internal sealed partial class InstanceJudge
     }
 
     /// <summary>
-    /// Instances that answered nothing at an ejection cannot get worse. Long polls look the same, so there must have been an overload,
-    /// and an instance in service must have responded before.
+    /// Instances that answered nothing at an ejection cannot get worse. Long polls look the same, so this only follows a first
+    /// suspension, and an instance in service must have responded before.
     /// </summary>
     private bool MayStillBeOverloaded(TimeSpan now) => WasRecentlyOverloaded(now)
+        && _suspension == _suspensionMin
         && Array.Exists(_backends, backend => !backend.Record.IsEjected(now) && now - backend.Record.LastResponse.At < _suspensionMax);
 
     private bool WasRecentlyOverloaded(TimeSpan now) => now - _suspendedUntil < _suspensionMax;

@@ -184,14 +184,16 @@ public sealed class BalancingTests
         Compare(scenario, seed: 1032822, ToleranceWithQueues);
     }
 
-    /// <summary>If no instance has ever responded, one that hangs looks like one that gets only long polls.</summary>
-    [Fact]
-    public void A_broken_instance_stays_out_while_its_sibling_holds_long_polls()
+    /// <summary>Without a sibling that responds, an instance that hangs looks like one that gets only long polls.</summary>
+    [Theory]
+    [InlineData(1, 25)]
+    [InlineData(0.99, 100)]
+    public void A_broken_instance_stays_out_while_its_sibling_holds_long_polls(double unanswered, int fromSecond)
     {
-        var scenario = new Scenario(2, Broken(0) with { From = 0 }, Hanging(1) with { From = 0 });
+        var scenario = new Scenario(2, Broken(0) with { From = 0 }, Hanging(1, unanswered) with { From = 0 }) { Seconds = 180 };
         BalancingRun run = new BalancingRun(scenario, RoundRobin, seed: 1).Play();
 
-        Assert.InRange(run.ShareOf(0, from: Settled + 10), 0, 0.02);
+        Assert.InRange(run.ShareOf(0, fromSecond), 0, 0.02);
     }
 
     [Fact]
