@@ -159,7 +159,7 @@ public sealed class BalancingTests
     [CiTier]
     public void Nor_is_any_of_many_more() => Assert.All(Enumerable.Range(2, 200), Compare);
 
-    /// <summary>Without a suspension, each of these seeds loses a further fifth of its calls, long after its faults have ended.</summary>
+    /// <summary>Without a suspension, each of these seeds loses about a fifth of its calls more than with plain round robin.</summary>
     [Theory]
     [InlineData(27781954)]
     [InlineData(1003954)]
