@@ -21,12 +21,8 @@ internal sealed partial class InstanceJudge
     /// <summary>Two hangs that are further apart have separate causes.</summary>
     private static readonly TimeSpan _hangMovesWithin = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan _suspensionMin = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan _suspensionMax = TimeSpan.FromMinutes(5);
-
     private readonly QueueDetector _queues = new();
-    private TimeSpan _suspension;
-    private TimeSpan _suspendedUntil = -_suspensionMax;
+    private readonly SuspensionSchedule _suspensions = new();
 
     /// <summary>While it is true, no instance is ejected, and all have their full shares.</summary>
     public bool IsOverloaded { get; private set; }
@@ -36,10 +32,10 @@ internal sealed partial class InstanceJudge
 
     private void ReviewLoad(TimeSpan now)
     {
-        IsOverloaded = now < _suspendedUntil;
-        if (HasSuspects && policy.IsAutomatic && DoEjectionsHarm(now))
+        IsOverloaded = _suspensions.IsActive(now);
+        if (HasSuspects && policy.IsAutomatic)
         {
-            Suspend("the other instances fail more calls without it", now);
+            WatchDeliveryRates(now);
         }
 
         AssignShares(now);
@@ -77,36 +73,35 @@ internal sealed partial class InstanceJudge
     private static bool HasJustDrained(InstanceRecord record, TimeSpan now) =>
         now - record.HungUnderLoadAt < _hangMovesWithin && record.LastResponse.At > record.HungUnderLoadAt && record.Silence is null;
 
-    /// <summary>Whether even the best instance in service now fails more calls than the cluster would with all of them.</summary>
-    private bool DoEjectionsHarm(TimeSpan now)
+    private void WatchDeliveryRates(TimeSpan now)
     {
         Backend[] ejected = Array.FindAll(_backends, backend => backend.Record.IsEjected(now));
-        if (ejected.Length == 0 || BestDeliveryRate(except: null, now) is not { } actual)
+        if (ejected.Length == 0 || BestDeliveryRate(except: null, now) is not { } best)
         {
-            return false;
+            return;
         }
 
         double ofOthers = (_backends.Length - ejected.Length) * ejected.Max(static it => it.Record.Ejection!.SiblingRate);
-        double expected = (ofOthers + ejected.Sum(static it => it.Record.Counts.DeliveryRate)) / _backends.Length;
-        return actual < expected - RateTolerance || (actual < RateTolerance && MayStillBeOverloaded(now));
+        double withoutEjections = (ofOthers + ejected.Sum(static it => it.Record.Counts.DeliveryRate)) / _backends.Length;
+        if (best < withoutEjections - RateTolerance)
+        {
+            Suspend("the other instances fail more calls without it", now);
+        }
+        else if (best < RateTolerance && _suspensions.TryStartTrial(now))
+        {
+            // Instances that answered nothing at the ejection cannot get worse, so only less load shows whether they are overloaded.
+            ReturnAll("the other instances answer no calls", now);
+        }
     }
 
-    /// <summary>
-    /// Instances that answered nothing at an ejection cannot get worse. Long polls look the same, so this only follows a first
-    /// suspension, and an instance in service must have responded before.
-    /// </summary>
-    private bool MayStillBeOverloaded(TimeSpan now) => WasRecentlyOverloaded(now)
-        && _suspension == _suspensionMin
-        && Array.Exists(_backends, backend => !backend.Record.IsEjected(now) && now - backend.Record.LastResponse.At < _suspensionMax);
-
-    private bool WasRecentlyOverloaded(TimeSpan now) => now - _suspendedUntil < _suspensionMax;
-
-    /// <summary>Each attempt to eject again may overload the others again, so a suspension that recurs lasts longer.</summary>
     private void Suspend(string reason, TimeSpan now)
     {
-        bool isRepeated = WasRecentlyOverloaded(now);
-        _suspension = isRepeated ? TimeSpan.FromTicks(Math.Min(4 * _suspension.Ticks, _suspensionMax.Ticks)) : _suspensionMin;
-        _suspendedUntil = now + _suspension;
+        _suspensions.Start(now);
+        ReturnAll(reason, now);
+    }
+
+    private void ReturnAll(string reason, TimeSpan now)
+    {
         IsOverloaded = true;
         foreach (Backend backend in _backends)
         {

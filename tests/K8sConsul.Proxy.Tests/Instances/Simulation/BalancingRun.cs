@@ -102,7 +102,11 @@ internal sealed class BalancingRun(Scenario scenario, string? policy, int seed) 
                 balancer.NoteRefusal(instance);
                 break;
             default:
-                balancer.NoteResponse(instance, call);
+                if (balancer.HasSuspects || policy == LoadBalancerPolicies.PeakEwma)
+                {
+                    balancer.NoteResponse(instance, call);
+                }
+
                 balancer.NoteAnswer(instance, balancer.HasSuspects ? call : null);
                 break;
         }

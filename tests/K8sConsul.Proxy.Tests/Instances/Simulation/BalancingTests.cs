@@ -167,13 +167,17 @@ public sealed class BalancingTests
     public void Overloaded_instances_do_not_take_turns_at_being_ejected(int seed) =>
         Compare(Scenario.Generate(new Random(seed)), seed, Tolerance);
 
-    [Fact]
-    public void After_an_overload_an_ejection_ends_if_the_other_instances_answer_nothing()
+    [Theory]
+    [InlineData(43)]
+    [InlineData(120)]
+    [InlineData(900)]
+    public void An_ejection_does_not_keep_the_other_instance_overloaded_after_its_fault_has_ended(int faultEnd)
     {
-        var overloaded = new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: 43);
+        const int RecoverySeconds = 300;
+        var overloaded = new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: faultEnd);
         var scenario = new Scenario(2, Broken(0) with { From = 11 }, overloaded)
         {
-            Seconds = 180,
+            Seconds = faultEnd + RecoverySeconds + 600,
             CallsPerSecond = 10,
             Capacity = 1.5,
             Overload = Overload.Queues,
@@ -181,19 +185,22 @@ public sealed class BalancingTests
             BrokenPage = 0.3,
         };
 
-        Compare(scenario, seed: 1032822, ToleranceWithQueues);
+        double plain = new BalancingRun(scenario, policy: null, seed: 1032822).Play().FailedShare(faultEnd + RecoverySeconds);
+        double failed = new BalancingRun(scenario, RoundRobin, seed: 1032822).Play().FailedShare(faultEnd + RecoverySeconds);
+
+        Assert.InRange(failed, 0, plain + Tolerance);
     }
 
-    /// <summary>Without a sibling that responds, an instance that hangs looks like one that gets only long polls.</summary>
+    /// <summary>An instance that gets only long polls looks like an overloaded one, so the broken one returns for short trials.</summary>
     [Theory]
-    [InlineData(1, 25)]
-    [InlineData(0.99, 100)]
-    public void A_broken_instance_stays_out_while_its_sibling_holds_long_polls(double unanswered, int fromSecond)
+    [InlineData(1)]
+    [InlineData(0.99)]
+    public void A_broken_instance_gets_few_calls_while_its_sibling_holds_long_polls(double unanswered)
     {
-        var scenario = new Scenario(2, Broken(0) with { From = 0 }, Hanging(1, unanswered) with { From = 0 }) { Seconds = 180 };
+        var scenario = new Scenario(2, Broken(0) with { From = 0 }, Hanging(1, unanswered) with { From = 0 }) { Seconds = 900 };
         BalancingRun run = new BalancingRun(scenario, RoundRobin, seed: 1).Play();
 
-        Assert.InRange(run.ShareOf(0, fromSecond), 0, 0.02);
+        Assert.InRange(run.ShareOf(0, from: 180), 0, 0.05);
     }
 
     [Fact]
