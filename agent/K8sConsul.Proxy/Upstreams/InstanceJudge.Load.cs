@@ -90,7 +90,7 @@ internal sealed partial class InstanceJudge
         else if (best < RateTolerance && _suspensions.TryStartTrial(now))
         {
             // Instances that answered nothing at the ejection cannot get worse, so only less load shows whether they are overloaded.
-            ReturnAll("the other instances answer no calls", now);
+            ReturnAll("the other instances answer almost no calls", now);
         }
     }
 
