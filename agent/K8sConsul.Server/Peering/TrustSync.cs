@@ -21,8 +21,8 @@ namespace K8sConsul.Server.Peering;
 /// </remarks>
 internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper, PeerLinks links)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = server.Loggers.CreateLogger<TrustSync>();
     private readonly ItemGuard _peers = new(server.Loggers.CreateLogger<TrustSync>(), "peering", ConsensusException.EndsDuty);
@@ -62,7 +62,7 @@ internal sealed partial class TrustSync(ServerContext server, TrustKeeper keeper
         return (own.TrustDomain.Length == 0 ? [] : peers, own);
     }
 
-    private async Task ExchangeIfDueAsync(PeeringRecord peer, TrustBundle own, CancellationToken cancellationToken)
+    public async Task ExchangeIfDueAsync(PeeringRecord peer, TrustBundle own, CancellationToken cancellationToken)
     {
         Attempt? last = _attempts.GetValueOrDefault(peer.Name);
         if (last is not null && (last.PeeringIndex, last.Own) == (peer.ModifyIndex, own) && server.Time.GetElapsedTime(last.At) < Interval)
