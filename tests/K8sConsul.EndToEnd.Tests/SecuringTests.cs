@@ -20,6 +20,7 @@ public sealed class SecuringTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _authority.Dispose();
 
     [Fact]
+    [FullTier(Part.Upgrades)]
     public Task An_open_cluster_is_upgraded_and_gets_ACLs_and_TLS_by_rolling_restarts_without_an_outage() =>
         UpgradeAndSecureAsync(Release.Previous);
 

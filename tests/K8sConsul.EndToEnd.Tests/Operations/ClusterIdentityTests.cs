@@ -23,6 +23,7 @@ public sealed class ClusterIdentityTests : IAsyncLifetime
     }
 
     [Fact]
+    [FullTier(Part.Upgrades)]
     public Task After_a_rolling_upgrade_under_writes_a_stray_of_each_release_joins_and_no_write_fails() =>
         UpgradeAndMeetStraysAsync(Release.Previous);
 

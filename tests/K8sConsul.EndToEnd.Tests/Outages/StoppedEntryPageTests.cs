@@ -20,6 +20,7 @@ public sealed class StoppedEntryPageTests : IAsyncDisposable
     private readonly OutageSite _site = new();
 
     [Fact]
+    [FullTier(Part.Faults)]
     public async Task Three_servers_return_with_the_writes_before_and_after_the_entry()
     {
         AgentProcess[] servers = [_site.Start("server-1", 3), _site.Start("server-2", 3), _site.Start("server-3", 3)];

@@ -103,6 +103,7 @@ public sealed partial class AlertTests
         RunAsync([Case([Requests("200", "0+4x60"), Requests("499", Rising)], IsFiring("ConsulMeshCallsFail", minute: 11, expected: 0))]);
 
     [Fact]
+    [FullTier(Part.Integrations)]
     public Task The_absence_of_servers_alerts_until_one_returns_or_the_datacenter_is_removed()
     {
         const string Alert = "ConsulServersAbsent";

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>The page with 5,000 services. The test's output tells how long the first view takes, and the UI's README has the figure.</summary>
+[FullTier(Part.Integrations)]
 public sealed class FirstViewTests(Browser browser, ITestOutputHelper output) : IAsyncDisposable
 {
     private const int Services = 5000;

@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>The browser replaces the list of instances, so that thousands of them do not slow the agent of the other tests.</summary>
+[FullTier(Part.Integrations)]
 public sealed class InstanceTableTests(Browser browser, DemoAgent agent)
 {
     [Fact]

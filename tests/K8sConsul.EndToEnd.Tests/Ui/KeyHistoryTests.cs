@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;
 
+[FullTier(Part.Integrations)]
 public sealed class KeyHistoryTests(Browser browser, DemoAgent agent)
 {
     [Fact]

@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>What the person on call sees when something is down.</summary>
+[FullTier(Part.Integrations)]
 public sealed class OutageTests(Browser browser, DemoAgent agent)
 {
     [Fact]

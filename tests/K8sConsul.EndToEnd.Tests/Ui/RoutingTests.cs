@@ -2,6 +2,7 @@ using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;
 
+[FullTier(Part.Integrations)]
 public sealed class RoutingTests(Browser browser, DemoAgent agent)
 {
     private static readonly string[] _entries =

@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>From the proxies' counters to the screen. Each view follows fresh calls, because it shows only the last minute.</summary>
+[FullTier(Part.Integrations)]
 public sealed class TrafficTests(Browser browser, LiveMesh mesh) : IClassFixture<LiveMesh>
 {
     [Fact]

@@ -2,6 +2,7 @@ using Microsoft.Playwright;
 
 namespace K8sConsul.Ui.Tests;
 
+[FullTier(Part.Integrations)]
 public sealed class UnsavedEditTests(Browser browser, DemoAgent agent)
 {
     [Theory]

@@ -3,6 +3,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>The windows of one browser share its six connections to the agent.</summary>
+[FullTier(Part.Integrations)]
 public sealed class WindowTests(Browser browser, DemoAgent agent)
 {
     /// <summary>The list of nodes has three blocking queries, so two windows could take all connections.</summary>
