@@ -17,7 +17,7 @@ public sealed class WalCrashTests
     [Theory]
     [SearchedData(11)]
     [InlineData(12)]
-    [CiTier]
+    [FullTier(Part.Faults)]
     public async Task Every_byte_of_every_write(int seed)
     {
         SimulatedFileSystem recorded = NewDisk();
