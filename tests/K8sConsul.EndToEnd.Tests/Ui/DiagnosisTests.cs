@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 namespace K8sConsul.Ui.Tests;
 
 /// <summary>How the page shows a diagnosis. The browser replaces most of them, and <see cref="OutageTests"/> has a real outage.</summary>
-[FullTier(Part.Integrations)]
+[FullTier(Testing.Part.Integrations)]
 public sealed class DiagnosisTests(Browser browser, DemoAgent agent)
 {
     private const string Route = "**/v1/agent/diagnosis*";
