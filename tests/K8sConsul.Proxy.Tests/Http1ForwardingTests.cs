@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using K8sConsul.Proxy.Admin;
 using K8sConsul.Proxy.Http;
 using K8sConsul.Proxy.Tests.Support;
 using K8sConsul.Proxy.Transport;
@@ -142,6 +143,33 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         Assert.Equal(Get, await server.ReadThroughAsync(end: null));
         await server.SendAsync(Ok);
         Assert.Equal(Ok, await client.ReadThroughAsync(end: null));
+    }
+
+    /// <summary>A proxy cannot tell a half-close from a close, but a caller that still waits sends it right after its request.</summary>
+    [Theory]
+    [InlineData(0, true, 100)]
+    [InlineData(0, false, null)]
+    [InlineData(2, true, 0)]
+    [InlineData(2, false, 0)]
+    public async Task A_call_that_its_caller_has_left_is_no_success_of_the_instance(int waitSeconds, bool responds, int? successPercent)
+    {
+        (RawPeer client, RawPeer server) = await StartAsync(Get);
+        await server.ReadHeadAsync();
+        Time.Advance(TimeSpan.FromSeconds(waitSeconds));
+        client.Socket.Shutdown(SocketShutdown.Send);
+        await server.ReadThroughAsync(end: null);
+        if (responds)
+        {
+            await server.SendAsync(Ok);
+        }
+
+        server.Socket.Shutdown(SocketShutdown.Send);
+        await client.ReadThroughAsync(end: null);
+        await Eventually.TrueAsync(() => Instance().Active == 0, "the call has ended");
+
+        Assert.Equal(successPercent, Instance().SuccessPercent);
+
+        InstanceStatus Instance() => Web.Plane.Status()!.Targets[0].Instances[0];
     }
 
     [Fact]

@@ -137,7 +137,7 @@ internal sealed partial class Attempt
         {
             int? grpcStatus = GrpcFields.StatusOf(response.Headers);
             LocalReply reply = LocalReply.Reset.Because(Outcomes.Describe(response.Status, grpcStatus));
-            return new Outcome(OutcomeKind.Discarded, reply, _isEndedByProxy ? null : Outcomes.ResultOf(response.Status, grpcStatus));
+            return new Outcome(OutcomeKind.Discarded, reply, ResultOf(response.Status, grpcStatus));
         }
 
         if (response.Status == 101 && !string.Equals(response.Upgrade, _request.Upgrade, StringComparison.OrdinalIgnoreCase))

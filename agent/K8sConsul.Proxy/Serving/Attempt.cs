@@ -31,6 +31,9 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     /// <summary>The exchange's owner has been told that nobody waits for the response.</summary>
     private bool _isAbandoned;
 
+    /// <summary>The caller has left after a long wait. One that only closes its sending half does so right after the request.</summary>
+    private bool _hasCallerGivenUp;
+
     /// <summary>Sends a request to a peer. If the peer refuses it unseen, it is sent again on another connection.</summary>
     /// <param name="retry">Says which responses are discarded in favor of another attempt.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -202,14 +205,20 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         return true;
     }
 
-    private Outcome Responded() => new(
-        OutcomeKind.Responded, Reply: null, _isEndedByProxy ? null : Outcomes.ResultOf(exchange.Response!.Status, exchange.GrpcStatus));
+    private Outcome Responded() => new(OutcomeKind.Responded, Reply: null, ResultOf(exchange.Response!.Status, exchange.GrpcStatus));
+
+    /// <returns>Null if the call has counted as abandoned, and its response comes too late or only confirms that.</returns>
+    private CallResult? ResultOf(int status, int? grpcStatus) =>
+        _isEndedByProxy || _hasCallerGivenUp || (_isAbandoned && status == LocalReply.CallerGone.Status)
+            ? null
+            : Outcomes.ResultOf(status, grpcStatus);
 
     private void NoteAbandoned()
     {
         if (!_isAbandoned && _heldResponse is null)
         {
             _isAbandoned = true;
+            _hasCallerGivenUp = exchange.Owner is not null && exchange.AttemptAge >= OutlierPolicy.Patience;
             exchange.Owner?.NoteAbandoned(exchange);
         }
     }
