@@ -149,13 +149,14 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
     [Theory]
     [InlineData(0, true, 100)]
     [InlineData(0, false, null)]
+    [InlineData(0.5, true, null)]
     [InlineData(2, true, 0)]
     [InlineData(2, false, 0)]
-    public async Task A_call_that_its_caller_has_left_is_no_success_of_the_instance(int waitSeconds, bool responds, int? successPercent)
+    public async Task A_call_that_its_caller_has_left_is_no_success_of_the_instance(double seconds, bool responds, int? successPercent)
     {
         (RawPeer client, RawPeer server) = await StartAsync(Get);
         await server.ReadHeadAsync();
-        Time.Advance(TimeSpan.FromSeconds(waitSeconds));
+        Time.Advance(TimeSpan.FromSeconds(seconds));
         client.Socket.Shutdown(SocketShutdown.Send);
         await server.ReadThroughAsync(end: null);
         if (responds)
@@ -163,13 +164,21 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
             await server.SendAsync(Ok);
         }
 
-        server.Socket.Shutdown(SocketShutdown.Send);
-        await client.ReadThroughAsync(end: null);
-        await Eventually.TrueAsync(() => Instance().Active == 0, "the call has ended");
+        Assert.Equal(successPercent, await EndCallAsync(client, server));
+    }
 
-        Assert.Equal(successPercent, Instance().SuccessPercent);
+    [Fact]
+    public async Task A_half_close_after_a_slow_upload_leaves_the_call_a_success()
+    {
+        (RawPeer client, RawPeer server) = await StartAsync("POST / HTTP/1.1\r\nHost: db\r\nContent-Length: 1\r\n\r\n");
+        await server.ReadHeadAsync();
+        Time.Advance(TimeSpan.FromSeconds(2));
+        await client.SendAsync("x");
+        client.Socket.Shutdown(SocketShutdown.Send);
+        await server.ReadThroughAsync(end: null);
+        await server.SendAsync(Ok);
 
-        InstanceStatus Instance() => Web.Plane.Status()!.Targets[0].Instances[0];
+        Assert.InRange(await EndCallAsync(client, server) ?? 0, 50, 100);
     }
 
     [Fact]
@@ -467,6 +476,17 @@ public sealed class Http1ForwardingTests : MeshTest, IDisposable
         await _peers[^1].SendAsync(request);
         await AcceptAsync();
         return (_peers[^2], _peers[^1]);
+    }
+
+    /// <returns>The share of successes that the caller's proxy then reports for the instance.</returns>
+    private async Task<int?> EndCallAsync(RawPeer client, RawPeer server)
+    {
+        server.Socket.Shutdown(SocketShutdown.Send);
+        await client.ReadThroughAsync(end: null);
+        await Eventually.TrueAsync(() => Instance().Active == 0, "the call has ended");
+        return Instance().SuccessPercent;
+
+        InstanceStatus Instance() => Web.Plane.Status()!.Targets[0].Instances[0];
     }
 
     private async Task<RawPeer> AcceptAsync()

@@ -14,6 +14,9 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     /// <summary>How often in all a request is sent to peers that refuse it unseen.</summary>
     private const int SendsMax = 8;
 
+    /// <summary>A caller that closes its sending half and still waits does so right after its request.</summary>
+    private static readonly TimeSpan _halfCloseDelayMax = TimeSpan.FromMilliseconds(100);
+
     private readonly HttpStream _caller = exchange.Caller;
     private readonly MessageHead _request = exchange.Request;
     private Outcome? _outcome;
@@ -21,6 +24,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
 
     /// <summary>Nothing more goes to the callee: the request is complete, or it never will be.</summary>
     private bool _hasRequestEnded;
+    private long? _requestEndedAt;
 
     /// <summary>The last turn found no more of the request's body.</summary>
     private bool _waitsForBody;
@@ -31,7 +35,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
     /// <summary>The exchange's owner has been told that nobody waits for the response.</summary>
     private bool _isAbandoned;
 
-    /// <summary>The caller has left after a long wait. One that only closes its sending half does so right after the request.</summary>
+    /// <summary>The caller has waited for the response, and then left.</summary>
     private bool _hasCallerGivenUp;
 
     /// <summary>Sends a request to a peer. If the peer refuses it unseen, it is sent again on another connection.</summary>
@@ -150,6 +154,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         if (callee.HasRoomForRequest)
         {
             exchange.Body.Rewind();
+            _requestEndedAt = _request.HasBody ? null : exchange.Time.GetTimestamp();
             callee.SendHead(_request);
             _hasSentHead = true;
             _hasRequestEnded = !_request.HasBody;
@@ -218,7 +223,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         if (!_isAbandoned && _heldResponse is null)
         {
             _isAbandoned = true;
-            _hasCallerGivenUp = exchange.Owner is not null && exchange.AttemptAge >= OutlierPolicy.Patience;
+            _hasCallerGivenUp = _requestEndedAt is { } ended && exchange.Time.GetElapsedTime(ended) >= _halfCloseDelayMax;
             exchange.Owner?.NoteAbandoned(exchange);
         }
     }
@@ -310,6 +315,7 @@ internal sealed partial class Attempt(Exchange exchange, HttpStream callee, Retr
         _hasRequestEnded = true;
         if (isComplete)
         {
+            _requestEndedAt = exchange.Time.GetTimestamp();
             HeaderList? trailers = _caller.Trailers;
             if (trailers is not null)
             {
