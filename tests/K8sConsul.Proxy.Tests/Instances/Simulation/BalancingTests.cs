@@ -167,6 +167,10 @@ public sealed class BalancingTests
     public void Overloaded_instances_do_not_take_turns_at_being_ejected(int seed) =>
         Compare(Scenario.Generate(new Random(seed)), seed, Tolerance);
 
+    [Fact]
+    public void After_an_overload_an_ejection_ends_if_the_other_instances_answer_nothing() =>
+        Compare(BrokenBesideOverloaded(faultEnd: 43) with { Seconds = 180 }, seed: 1032822, ToleranceWithQueues);
+
     [Theory]
     [InlineData(43)]
     [InlineData(120)]
@@ -174,16 +178,7 @@ public sealed class BalancingTests
     public void An_ejection_does_not_keep_the_other_instance_overloaded_after_its_fault_has_ended(int faultEnd)
     {
         const int RecoverySeconds = 300;
-        var overloaded = new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: faultEnd);
-        var scenario = new Scenario(2, Broken(0) with { From = 11 }, overloaded)
-        {
-            Seconds = faultEnd + RecoverySeconds + 600,
-            CallsPerSecond = 10,
-            Capacity = 1.5,
-            Overload = Overload.Queues,
-            Pages = 20,
-            BrokenPage = 0.3,
-        };
+        Scenario scenario = BrokenBesideOverloaded(faultEnd) with { Seconds = faultEnd + RecoverySeconds + 600 };
 
         double plain = new BalancingRun(scenario, policy: null, seed: 1032822).Play().FailedShare(faultEnd + RecoverySeconds);
         double failed = new BalancingRun(scenario, RoundRobin, seed: 1032822).Play().FailedShare(faultEnd + RecoverySeconds);
@@ -234,6 +229,16 @@ public sealed class BalancingTests
     /// </summary>
     private static bool HasRoomForUnevenShares(Scenario scenario) => scenario.Capacity >= 4
         && !Array.Exists(scenario.Faults, fault => fault.Kind == FaultKind.RateLimited && fault.Share * scenario.Instances is >= 1 and < 2);
+
+    private static Scenario BrokenBesideOverloaded(int faultEnd) =>
+        new(2, Broken(0) with { From = 11 }, new Fault(1, FaultKind.Overloaded, Share: 0.75, From: 12, Until: faultEnd))
+        {
+            CallsPerSecond = 10,
+            Capacity = 1.5,
+            Overload = Overload.Queues,
+            Pages = 20,
+            BrokenPage = 0.3,
+        };
 
     private static Fault Broken(int instance, double share = 1) => new(instance, FaultKind.Broken, share, Onset);
 
