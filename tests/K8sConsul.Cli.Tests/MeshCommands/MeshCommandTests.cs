@@ -333,6 +333,28 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
     }
 
     [Fact]
+    public async Task Troubleshoot_warns_if_the_application_fails_most_calls_of_this_caller()
+    {
+        await RegisterAsync(
+            "stall", """{"Upstreams":[{"DestinationName":"vat","LocalBindPort":1},{"DestinationName":"bin","LocalBindPort":2}]}""");
+        await RegisterAsync("vat", "{}");
+        await RegisterAsync("bin", "{}");
+        using var report = new StringContent("""
+            {"Kind":"connect-proxy","Service":"stall","Instance":"1","Traffic":[
+              {"Key":{"Source":"stall","Destination":"vat"},"Seconds":60,"Succeeded":1,"ApplicationErrors":19},
+              {"Key":{"Source":"stall","Destination":"bin"},"Seconds":60,"Succeeded":19,"ApplicationErrors":1}]}
+            """);
+        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
+        response.EnsureSuccessStatusCode();
+
+        await Eventually.TrueAsync(
+            "the report reaches the leader",
+            async () => (await ExpectAsync("troubleshoot upstream stall vat", 0, ".")).Contains("WARN", StringComparison.Ordinal));
+        await ExpectAsync("troubleshoot upstream stall vat", 0, "to check: 19 of the 20 calls of stall .* got an application error");
+        await ExpectAsync("troubleshoot upstream stall bin", 0, "Nothing to fix");
+    }
+
+    [Fact]
     public async Task Troubleshoot_expects_no_instance_of_a_destination()
     {
         await RegisterAsync("courier", """{"Mode":"transparent"}""");

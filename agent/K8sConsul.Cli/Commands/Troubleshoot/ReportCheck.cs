@@ -11,6 +11,8 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
     /// <summary>Fewer calls may all have met one short interruption.</summary>
     private const int UnlistedCallsMin = 10;
 
+    private const string ApplicationFix = "If this lasts, read the logs of the called application and its proxies.";
+
     private const string EjectionFix = "Read the log of that instance. The proxy tries it again by itself, and uses it once it works.";
 
     /// <returns>None if the proxies report no failure.</returns>
@@ -52,6 +54,7 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         [
             .. Diagnosis.OfReports(PartFinding.InOrder(ofCalls.Where(static finding => finding.Degrades)))
                 .Select(problem => Describe(problem, mostFail)),
+            .. DescribeApplicationErrors(traffic),
             .. ofCalls.Where(static finding => finding.Name == JobKinds.Ejection.Name).SelectMany(static one => one.Cases).Select(Describe),
             .. failing.Length == 0 ? DescribeUnlisted(traffic) : [],
         ];
@@ -76,6 +79,15 @@ internal sealed class ReportCheck(MeshReader reader, string source, DiscoveryCha
         string text = $"the proxies of {source} could not deliver {failed} of their {calls} calls in the last minute";
         Severity severity = failed == calls && calls >= UnlistedCallsMin ? Severity.Failure : Severity.Warning;
         return failed * 2 > calls ? [new(severity, "calls", text, ErrorAdvice.ReadProxyLogs)] : [];
+    }
+
+    /// <summary>These are no fault of the mesh, so they are only a warning, as they are only a notice in <c>consul status</c>.</summary>
+    private Finding[] DescribeApplicationErrors(TrafficStats[] traffic)
+    {
+        long errors = traffic.Sum(static stats => stats.ApplicationErrors);
+        long calls = traffic.Sum(static stats => stats.Calls);
+        string text = $"{errors} of the {calls} calls of {source} in the last minute got an application error or no response";
+        return errors * 2 > calls ? [new(Severity.Warning, "application", text, ApplicationFix)] : [];
     }
 
     private static Finding Describe(Problem problem, bool mostFail)
