@@ -44,6 +44,7 @@ public sealed class DatacenterTests
     [InlineData(25757845)] // The first join address of a restarting agent is that of a paused server.
     [InlineData(813163967)] // A paused leader passes on the failure of a check after its recovery.
     [InlineData(436682780)] // A leader that has given way is elected again, and gives way again just at the usual bound.
+    [InlineData(509215251)] // A server that was cut off brings back an agent's tags from before its announced restart.
     public void No_promise_is_broken_with_a_seed_that_has_found_a_fault(ulong seed) => Assert.Equal(1, Run(seed, count: 1).Runs);
 
     [Fact]

@@ -125,6 +125,7 @@ internal sealed partial class Promises
             Require(isKnown, $"the leader's gossip has {client.Name} as {status}");
         }
 
+        NoteAnnouncement(instance);
         instance.KnownSince = isKnown && usesOwn ? instance.KnownSince ?? Now : null;
         if (instance.KnownSince is { } known)
         {
@@ -138,7 +139,7 @@ internal sealed partial class Promises
         Machine client = instance.Machine;
         bool isHealthy = client.IsReachable && client.IsApplicationWell;
         TimeSpan grace = client.Grace > AbsenceTerms.GraceMin ? client.Grace : AbsenceTerms.GraceMin;
-        if (age > _catalogBound + (MayBeRestarting(client, age) ? grace : TimeSpan.Zero))
+        if (age > _catalogBound + (MayBeRestarting(client, age) || HasAnnouncedRestart(instance) ? grace : TimeSpan.Zero))
         {
             Require(!isHealthy || IsListed(client), $"the instance on {client.Name} has not come back: {Describe(client)}");
             Require(isHealthy || !IsInDns(client), $"the failed instance on {client.Name} is still in discovery");
@@ -177,6 +178,21 @@ internal sealed partial class Promises
             || (client.Grace > TimeSpan.Zero && leader.Process.Now - age <= AbsenceTerms.GraceMin + TimeSpan.FromSeconds(2))
             || (client.Grace > TimeSpan.Zero && leader.Process.Now <= AbsenceTerms.GraceMin + client.Grace + TimeSpan.FromSeconds(2)));
 
+    private void NoteAnnouncement(Instance instance)
+    {
+        if (network.Leader?.Agent is { } leader && leader.Gossip.Members.Find(instance.Machine.Name) is { } member
+            && RestartTags.IsStopping(member))
+        {
+            instance.StoppingRun = member.Tag(RestartTags.Run);
+        }
+    }
+
+    /// <summary>A server that was cut off can bring back the tags from before an announcement. The grace of that run still holds.</summary>
+    private bool HasAnnouncedRestart(Instance instance) =>
+        !instance.Machine.IsReachable
+        && instance.StoppingRun.Length > 0
+        && network.Leader?.Agent?.Gossip.Members.Find(instance.Machine.Name)?.Tag(RestartTags.Run) == instance.StoppingRun;
+
     private bool IsInDns(Machine client) =>
         _state.Service(client.Name, ClientAgent.Service) is not null
         && _state.ChecksOfNode(client.Name).Checks.All(static check => check.Status == CheckStatus.Passing);
@@ -203,5 +219,8 @@ internal sealed partial class Promises
         public string? Session { get; set; }
 
         public bool MustStay { get; set; }
+
+        /// <summary>The run of its agent that has last announced a restart to a leader.</summary>
+        public string StoppingRun { get; set; } = string.Empty;
     }
 }
