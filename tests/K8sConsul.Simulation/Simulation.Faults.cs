@@ -20,6 +20,9 @@ internal sealed partial class Simulation
 
     /// <summary>Servers whose disks were found damaged, or were lost. They stay away until they are replaced.</summary>
     private readonly HashSet<ServerId> _lost = [];
+
+    /// <summary>The end of the leader's log when each replaced server came back with an empty disk.</summary>
+    private readonly Dictionary<ServerId, EntryId> _emptiedAt = [];
     private readonly RaftRandom _seeds;
     private int _faultNumber;
 
@@ -337,6 +340,7 @@ internal sealed partial class Simulation
         else if (IsLost(lost) && isCommitted && leader.Node.CommitIndex >= leader.Node.ConfigurationIndex)
         {
             _lost.Remove(lost.Id);
+            _emptiedAt[lost.Id] = leader.Node.LastEntry;
             lost.Wipe();
             lost.Start();
             Coverage.Hit("came back with an empty disk");
@@ -353,6 +357,18 @@ internal sealed partial class Simulation
             Coverage.Hit("replaced member has caught up");
         }
     }
+
+    /// <summary>
+    /// A replaced server keeps its ID here, which tests the votes of an empty log. But once it has a part of the log, only a new ID keeps
+    /// it from electing a candidate that has missed the replacement. A real server has a new ID, so it rejects such a request.
+    /// </summary>
+    private bool AsksForVoteOfLostDisk(RaftMessage message) =>
+        message is RequestVote request
+        && _emptiedAt.TryGetValue(request.To, out EntryId emptiedAt)
+        && Find(request.To) is { IsUp: true } receiver
+        && receiver.Node!.LastEntry != default
+        && !receiver.Node.LastEntry.IsAtLeastAsUpToDateAs(emptiedAt)
+        && !request.LastEntry.IsAtLeastAsUpToDateAs(emptiedAt);
 
     private SimulatedHost? Leader() => _servers.Where(server => server.IsLeader).MaxBy(server => server.Node!.Term.Value);
 }

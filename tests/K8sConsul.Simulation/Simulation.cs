@@ -260,6 +260,9 @@ internal sealed partial class Simulation : ISimulation, IWorld
         EventCount++;
         switch (occurrence.Kind)
         {
+            case OccurrenceKind.Message when AsksForVoteOfLostDisk(occurrence.Message!):
+                Coverage.Hit("vote of a lost disk asked for");
+                break;
             case OccurrenceKind.Message when Find(occurrence.Message!.To) is { IsUp: true } server && !_network.IsCut(occurrence.Message):
                 DeliverOwn(server, _network.RoundTrip(occurrence.Message), occurrence.History);
                 break;

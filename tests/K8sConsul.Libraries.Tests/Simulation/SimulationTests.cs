@@ -73,6 +73,14 @@ public sealed class SimulationTests
     }
 
     [Fact]
+    public void A_removed_server_gets_no_vote_from_a_replaced_one_that_is_catching_up()
+    {
+        SeedRunner runner = Run(first: 509215152, count: 1, static seed => new SimulationOptions(seed));
+
+        Assert.Contains("vote of a lost disk asked for", runner.Coverage.Hits.Keys);
+    }
+
+    [Fact]
     [FullTier(Part.Faults)]
     [Searched]
     public void No_promise_is_broken_with_more_seeds()
