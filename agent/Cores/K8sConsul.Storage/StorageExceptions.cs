@@ -31,7 +31,8 @@ public sealed class StorageDamagedException(string path, long offset, string det
     public const string Remedy =
         "Do not delete single files. Stop this server, remove it from the cluster (consul operator raft remove-peer), empty its whole data "
         + "directory, node-id included, and let it rejoin: as a new server it receives a snapshot from the leader, and no vote of its old "
-        + "self counts. Do not put back an older copy of the directory. If the other servers have no leader, first recover them "
+        + "self counts. It needs a new node ID, so first remove node_id and disable_host_node_id from its configuration, if it has them. "
+        + "Do not put back an older copy of the directory. If the other servers have no leader, first recover them "
         + "(consul operator raft recover). If no server has intact data, start new ones and restore a snapshot (consul snapshot restore)";
 
     public long Offset { get; } = offset;

@@ -31,7 +31,8 @@ public sealed partial class RaftNode
                 throw new RaftInvariantException(
                     $"{heartbeat.From} has our word for entry {heartbeat.Commit}, and our log ends with {_log.Last}: "
                     + "the data directory was put back to an earlier state. Remove this server from the cluster and let it join again "
-                    + "with an empty directory, which gives it a new node id");
+                    + "with an empty directory, and without node_id and disable_host_node_id in its configuration, "
+                    + "which gives it a new node id");
             }
         }
 
