@@ -300,13 +300,11 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
         const string Command = "troubleshoot upstream kiosk depot";
         await RegisterAsync("kiosk", """{"Upstreams":[{"DestinationName":"depot","LocalBindPort":1}]}""");
         await RegisterAsync("depot", "{}");
-        using var report = new StringContent("""
+        await ReportAsync("""
             {"Kind":"connect-proxy","Service":"kiosk","Instance":"1","Jobs":[
               {"Name":"ejection","Subject":"depot","Service":"depot","Lasting":true,"Streak":1,"Seconds":5,"Error":"10.0.0.1:80 (hangs)"},
               {"Name":"ejection","Subject":"other","Service":"other","Lasting":true,"Streak":1,"Seconds":5,"Error":"10.0.0.2:80 (fails)"}]}
             """);
-        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
-        response.EnsureSuccessStatusCode();
 
         await Eventually.TrueAsync(
             "the report reaches the leader",
@@ -321,12 +319,10 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
         const string Command = "troubleshoot upstream booth annex";
         await RegisterAsync("booth", """{"Upstreams":[{"DestinationName":"annex","LocalBindPort":1}]}""");
         await RegisterAsync("annex", "{}");
-        using var report = new StringContent("""
+        await ReportAsync("""
             {"Kind":"connect-proxy","Service":"booth","Instance":"1","Jobs":[
               {"Name":"upstream","Subject":"annex","Service":"annex","Failed":9,"Streak":9,"Seconds":20,"Error":"connection refused"}]}
             """);
-        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
-        response.EnsureSuccessStatusCode();
 
         // The agent knows the report at once, and the leader some seconds later.
         await ExpectAsync(Command, 1, "(?s)First thing to fix: A proxy cannot deliver.*9 of 9 failed.*connection refused.*firewalls");
@@ -339,13 +335,11 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
             "stall", """{"Upstreams":[{"DestinationName":"vat","LocalBindPort":1},{"DestinationName":"bin","LocalBindPort":2}]}""");
         await RegisterAsync("vat", "{}");
         await RegisterAsync("bin", "{}");
-        using var report = new StringContent("""
+        await ReportAsync("""
             {"Kind":"connect-proxy","Service":"stall","Instance":"1","Traffic":[
               {"Key":{"Source":"stall","Destination":"vat"},"Seconds":60,"Succeeded":1,"ApplicationErrors":19},
               {"Key":{"Source":"stall","Destination":"bin"},"Seconds":60,"Succeeded":19,"ApplicationErrors":1}]}
             """);
-        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
-        response.EnsureSuccessStatusCode();
 
         await Eventually.TrueAsync(
             "the report reaches the leader",
@@ -455,6 +449,13 @@ public sealed class MeshCommandTests(MeshCommandTests.Server server) : IClassFix
         ExpectAsync(command, code, error, input);
 
     private Task<string> WriteAsync(string entry) => ExpectAsync("config write -", 0, "written", entry);
+
+    private async Task ReportAsync(string json)
+    {
+        using var report = new StringContent(json);
+        using HttpResponseMessage response = await _agent.Http.PutAsync("/v1/agent/connect/report", report);
+        response.EnsureSuccessStatusCode();
+    }
 
     /// <summary>Registers an instance in the catalog, as a sidecar of the service if it has a <paramref name="proxy"/>.</summary>
     private async Task RegisterAsync(string name, string? proxy, string status = "passing", string kind = "", string node = "elsewhere")
